@@ -118,7 +118,7 @@ fn adding(items: Vec<NewItem>) -> Action {
     }
 }
 
-/// Proposes the missing initial items whenever this replica leads. Returns only if Raft stops, or if a dev store cannot
+/// Proposes what the store lacks to serve, its level and its initial items, whenever this replica leads. Returns only if Raft stops, or if a dev store cannot
 /// load the items.
 pub async fn load_once(raft: &Raft, reads: &Reads, proposals: &Proposals, layout: &Layout) -> anyhow::Result<()> {
     let mut server = raft.server_metrics();
@@ -136,12 +136,12 @@ pub async fn load_once(raft: &Raft, reads: &Reads, proposals: &Proposals, layout
         };
         let mut progress = reads.state().watch_buffer().progress();
         progress.wait_for(|applied| *applied >= revision).await.context("the state has ended")?;
-        if reads.state().orders_placed() > 0 {
-            reads.set_loaded();
+        if level::raise_to_serve(raft, reads, proposals).await.is_err() {
+            tokio::time::sleep(PAUSE).await;
             continue;
         }
-        if level::set_first_level(raft, reads, proposals).await.is_err() {
-            tokio::time::sleep(PAUSE).await;
+        if reads.state().orders_placed() > 0 {
+            reads.set_loaded();
             continue;
         }
         match load(reads.state(), proposals, layout).await {
@@ -205,7 +205,6 @@ async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::
 
 /// Proposes one step of loading the initial items. Returns false if the step must be retried.
 async fn propose(proposals: &Proposals, action: Action, is_dev_store: bool) -> anyhow::Result<bool> {
-    let has_kits = matches!(action, Action::ImportItems { .. });
     let command = Command::new(CommandId::new(), KeyOrigin::Made, 0, action);
     let began = tokio::time::Instant::now();
     let submitted = loop {
@@ -218,15 +217,6 @@ async fn propose(proposals: &Proposals, action: Action, is_dev_store: bool) -> a
     Ok(match submitted.as_deref() {
         Ok([answer]) => match answer.outcome {
             Outcome::Loaded(_) | Outcome::Imported { .. } | Outcome::ShopChanged(_) => true,
-            // Skip the kits: an earlier release may have founded the store without them, and the store must serve
-            // before it can be upgraded.
-            Outcome::UpgradeRequired { .. } if has_kits => {
-                tracing::error!("the first kits need level 10: run catalogctl upgrade finish, and import the file");
-                true
-            }
-            Outcome::UpgradeRequired { .. } => bail!(
-                "a currency, limits and SKUs need level 6: start all replicas with this version, and run catalogctl upgrade finish"
-            ),
             ref other if is_dev_store => bail!("the first items were refused: {other:?}: correct the file of items"),
             // A store that is not a dev store keeps the items loaded so far, and must serve so that the rest can be
             // imported.

@@ -9,6 +9,7 @@
 //!   more work becomes several entries, one after the other, so that other requests get their turn in between.
 //! - An entry may carry a lower feature level than an earlier entry that is still in flight. The rules then use the
 //!   higher level.
+//! - No entry is written below [`Level::OLDEST_LIVE`], so the first entry raises an older store to that level.
 
 use std::{
     sync::{
@@ -298,7 +299,8 @@ async fn propose(
         dev_store::move_clock_to(dev_store::ahead_ms() + skipped_ms);
     }
     let time_ms = time.clocks.agreed_ms().await;
-    let batch = Batch::encode(level, &Commands { time_ms, commands, idle_ms: time.idle.take(), skipped_ms });
+    let content = Commands { time_ms, commands, idle_ms: time.idle.take(), skipped_ms };
+    let batch = Batch::encode(level.max(Level::OLDEST_LIVE), &content);
     if batch.0.len() > MAX_ENTRY_BYTES {
         return Err(Refusal::Invalid(format!("{} bytes in one log entry, beyond {MAX_ENTRY_BYTES}", batch.0.len())));
     }

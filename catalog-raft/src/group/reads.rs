@@ -45,6 +45,9 @@ use crate::{
 const LOG_END_TIMEOUT: Duration = Duration::from_millis(500);
 /// The minimum time that an expensive read may wait in the queue, even if its client asked not to wait for a revision.
 const MIN_BULK_WAIT: Duration = Duration::from_secs(1);
+const LOADING: &str = "the first items are being loaded";
+const NOT_RAISED: &str = "this replica's data is from an old release, and is upgraded once a majority of the replicas runs \
+    this version: start them all with it, as docs/operations/upgrade.md describes";
 const NOT_POISONED: &str = "nothing panics while it holds this lock";
 
 /// Reads the state of this replica. Cheap to clone.
@@ -125,6 +128,15 @@ impl Reads {
         self.fault.get().map_or(Ok(()), |why| Err(Refusal::Unavailable(why.clone())))
     }
 
+    /// Refuses if this replica has stopped serving, or its state is still below the oldest live feature level.
+    pub fn check_readable(&self) -> Result<(), Refusal> {
+        self.check_fault()?;
+        if self.state.is_live() {
+            return Ok(());
+        }
+        Err(Refusal::Unavailable(if self.state.is_unused() { LOADING } else { NOT_RAISED }.to_owned()))
+    }
+
     /// Returns the stall of this replica's disk if other replicas have applied more meanwhile. Watchers must then
     /// switch to another replica.
     pub fn left_behind(&self) -> Option<Stall> {
@@ -132,13 +144,13 @@ impl Reads {
         (self.newest_known() > self.state.applied()).then_some(stall)
     }
 
-    /// Refuses if this replica has stopped serving, or the initial items are not yet known to be loaded.
+    /// Like [`Reads::check_readable`], but also refuses until the initial items are known to be loaded.
     pub fn check_loaded(&self) -> Result<(), Refusal> {
-        self.check_fault()?;
+        self.check_readable()?;
         if self.is_loaded.load(Ordering::Relaxed) {
             return Ok(());
         }
-        Err(Refusal::Unavailable("the first items are being loaded".to_owned()))
+        Err(Refusal::Unavailable(LOADING.to_owned()))
     }
 
     /// The highest revision that any replica is known to have applied. This replica may be far behind it.
@@ -188,7 +200,7 @@ impl Reads {
         if !is_bulk(view) && !matches!(view, ReadScope::Order(_)) {
             return self.read_state(view);
         }
-        self.check_fault()?;
+        self.check_readable()?;
         Parts::read_in(self, view, deadline + MIN_BULK_WAIT.saturating_sub(wait)).await
     }
 
@@ -359,7 +371,7 @@ impl Reads {
     }
 
     fn read_state(&self, view: &ReadScope) -> Result<Parts, Refusal> {
-        self.check_fault()?;
+        self.check_readable()?;
         Parts::read(&self.state, view, &self.name)
     }
 }

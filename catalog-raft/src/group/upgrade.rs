@@ -45,6 +45,7 @@ impl Upgrades {
         loop {
             next_tick(POLL_INTERVAL).await;
             if self.raft.is_leader()
+                && self.state.is_live()
                 && let Rise::In { level, ms: 0 } = self.look().rise
                 && let Err(refusal) = self.raise(level).await
             {
@@ -83,6 +84,10 @@ impl Upgrades {
 
     async fn raise(&self, level: u8) -> Result<(), Refusal> {
         let level = Level::of(level).ok_or_else(|| Refusal::Invalid(format!("there is no level {level}")))?;
+        if !self.state.has_room_for_snapshot() {
+            let space = self.state.db().space();
+            return Err(Refusal::Unavailable(format!("the leader has no room for the backup of a rollback: {space}")));
+        }
         self.proposals.raise(level).await?;
         tracing::info!("the group has risen to level {}", level as u8);
         Ok(())

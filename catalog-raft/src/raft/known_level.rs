@@ -1,4 +1,4 @@
-//! The newest feature level that this program supports. Debug builds can pretend to be an earlier release, for tests.
+//! The newest feature level that this program supports. Debug builds can pretend to be the previous release, for tests.
 
 use std::sync::LazyLock;
 
@@ -11,7 +11,9 @@ const PRETENDED: &str = "CATALOG_TEST_NEWEST_LEVEL";
 pub fn newest_level() -> Level {
     static NEWEST: LazyLock<Level> = LazyLock::new(|| {
         let pretended = if cfg!(debug_assertions) { std::env::var(PRETENDED).ok() } else { None };
-        pretended.and_then(|number| Level::of(number.parse().ok()?)).unwrap_or(Level::NEWEST)
+        let level = pretended.and_then(|number| Level::of(number.parse().ok()?)).unwrap_or(Level::NEWEST);
+        assert!(level >= Level::OLDEST_LIVE, "{PRETENDED} must name a live level");
+        level
     });
     *NEWEST
 }

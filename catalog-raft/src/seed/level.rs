@@ -1,5 +1,8 @@
-//! Sets the feature level of a new group, before it serves its first request, to the highest level that all its
-//! founders support.
+//! Gives a group a feature level that may be served, before its first request. A new group gets the highest level that
+//! all its founders support, and the store of an old release gets [`Level::OLDEST_LIVE`].
+//!
+//! The level rises by a log entry, never locally: the replicas of a stopped store have applied different parts of its
+//! log, and each must apply the rest by the same rules as the others did.
 
 use std::time::Duration;
 
@@ -16,27 +19,31 @@ use crate::{
     state::Raft,
 };
 
-/// How long to wait for the feature level of a founder that has just gone down. After that the group serves at its
-/// current level, and is upgraded when the founder is back.
+/// How long to wait for the feature level of a founder that has just gone down. After that the group serves at the
+/// oldest live level, and is upgraded when the founder is back.
 const TIMEOUT: Duration = Duration::from_secs(3);
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
-/// Raises a new group to the highest feature level that all founders support. Does nothing if the group is in use or
-/// being upgraded, because a rollback must stay possible.
-pub(super) async fn set_first_level(raft: &Raft, reads: &Reads, proposals: &Proposals) -> Result<(), Refusal> {
+/// Raises the group to the level at which it begins to serve, unless it has that level. A group that is in use goes no
+/// further than necessary, because a rollback to the previous release must stay possible.
+pub(super) async fn raise_to_serve(raft: &Raft, reads: &Reads, proposals: &Proposals) -> Result<(), Refusal> {
     let state = reads.state();
-    let is_unused = state.group() == 0 && state.view().is_ok_and(|view| !view.was_ever_filled());
-    if !is_unused || !is_first_program(state.db()).unwrap_or(false) {
-        return Ok(());
+    let is_new = state.is_unused() && is_first_program(state.db()).unwrap_or(false);
+    let common = if is_new { common_level(raft, reads).await } else { None };
+    let level = common.unwrap_or(Level::OLDEST_LIVE);
+    if level > state.level() {
+        proposals.raise(level).await?;
+        tracing::info!("the group has risen to level {}", level as u8);
     }
+    Ok(())
+}
+
+/// The highest feature level that all members support, or `None` if one of them does not respond.
+async fn common_level(raft: &Raft, reads: &Reads) -> Option<Level> {
     let members = raft.metrics().borrow_watched().membership_config.clone();
     let others: Vec<NodeId> = members.nodes().map(|(id, _)| *id).filter(|id| *id != reads.id()).collect();
     let levels = join_all(others.into_iter().map(|id| newest_level_of(reads, id))).await;
-    let common = levels.into_iter().try_fold(newest_level() as u8, |common, level| Some(common.min(level?)));
-    match common.and_then(Level::of).filter(|level| *level > state.level()) {
-        Some(level) => proposals.raise(level).await,
-        None => Ok(()),
-    }
+    Level::of(levels.into_iter().try_fold(newest_level() as u8, |common, level| Some(common.min(level?)))?)
 }
 
 async fn newest_level_of(reads: &Reads, replica: NodeId) -> Option<u8> {

@@ -220,6 +220,11 @@ impl Api {
                 Unready::new(STARTING, NO_MEMBER_YET)
             });
         }
+        if let Err(refusal) = self.reads.check_readable()
+            && !self.reads.state().is_unused()
+        {
+            return Some(refusal.to_string().into());
+        }
         let deadline =
             Instant::now() + READY_TIMEOUT + (self.metrics.identity.links.to_majority() * 2).min(READY_TIMEOUT * 2 / 3);
         let revision = match self.reads.read_index_from_leader(deadline).await {
