@@ -65,7 +65,7 @@ impl Store {
         let transport = server_kit::security::transport::of_tool(layout).unwrap();
         let catalog = server_kit::security::transport::catalog_client(layout, "test", &transport);
         eventually("the data has the removals", || async {
-            let removals = server_kit::security::removed_tokens::read(&catalog).await.and_then(|it| it.removals);
+            let removals = server_kit::security::removed_tokens::read(&catalog).await.map(|it| it.removals);
             removals.filter(|all| all.len() == self.removed.len()).ok_or("it has others")
         })
         .await;

@@ -59,7 +59,6 @@ use self::{indexer::Progress, order_plan::RecentChange, scan::Span};
 pub use crate::stock::PresentShelves;
 use crate::{
     items::view::View,
-    level::Feature,
     rows::{Meta, Table},
     warehouse::shortages::Shortages,
 };
@@ -149,9 +148,7 @@ impl<'a> Reports<'a> {
             ReadScope::Orders(query) if !orders::is_filtered(query) || orders::wants_unshipped(query) => {
                 self.order_page(query)
             }
-            ReadScope::ErasurePreview(_) if !self.meta.level.has(Feature::ErasureByAge) => Data::UpgradeRequired,
             ReadScope::ErasurePreview(query) => Data::ErasurePreview(Box::new(self.preview_erasure(query))),
-            _ if !self.meta.level.has(Feature::Journal) => Data::UpgradeRequired,
             ReadScope::Orders(query) if query.shipment_reference.is_some() => self.orders_by_shipment(query, at_least),
             ReadScope::Orders(query) => self.with_index(at_least, |reports| reports.order_page(query)),
             ReadScope::Journal(query) => self.journal(query, at_least),

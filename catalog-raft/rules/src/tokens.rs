@@ -7,7 +7,7 @@ use catalog_model::v2::{
     Data, MAX_REMOVED_TOKENS, MAX_TOKENS_IN_REMOVAL, Outcome, RemovedTokenQuery, TokenHash, TokenRemoval,
 };
 
-use crate::{catalogue::Catalogue, context::Context, level::Feature, rows::Table};
+use crate::{catalogue::Catalogue, context::Context, rows::Table};
 
 pub(crate) fn remove(context: &mut Context<'_>, removal: &TokenRemoval) -> Outcome {
     let removed = &mut context.selling.removed_tokens;
@@ -25,9 +25,6 @@ pub(crate) fn remove(context: &mut Context<'_>, removal: &TokenRemoval) -> Outco
 impl Catalogue {
     /// The hashes of all removed tokens, or an empty list if the client already has that many.
     pub fn removed_tokens(&self, query: &RemovedTokenQuery) -> Data {
-        if !self.level.has(Feature::RemovedTokens) {
-            return Data::UpgradeRequired;
-        }
         let removed = &self.selling.removed_tokens;
         let has_more = removed.len() as u64 > query.known;
         Data::RemovedTokens(if has_more { removed.iter().copied().collect() } else { Vec::new() })

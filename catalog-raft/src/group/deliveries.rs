@@ -95,7 +95,7 @@ impl Store for Leader {
     // events.
     fn read(&self, scope: &ReadScope) -> Option<Data> {
         if let ReadScope::Changes(query) = scope {
-            let (view, group) = self.state.view_for_changes().ok()??;
+            let (view, group) = self.state.view_for_changes().ok()?;
             return Some(Data::Changes(view.changes(group, query)));
         }
         let at_least = self.state.written_revision().ok()?;

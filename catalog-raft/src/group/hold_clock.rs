@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use catalog_net::next_tick;
-use catalog_rules::Level;
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
 use tokio::time::Instant;
 
@@ -41,7 +40,7 @@ pub async fn run(raft: Raft, state: &State, proposals: Proposals) {
         };
         let is_due = match next_end {
             Some((_, left_ms)) => applied_at.elapsed() >= ENTRY_EVERY.min(Duration::from_millis(left_ms)),
-            None if state.level() >= Level::Six && has_majority && !state.db().space().is_low() => {
+            None if has_majority && !state.db().space().is_low() => {
                 let idle = proposals.idle_time().add(before.elapsed().min(OUTAGE));
                 state
                     .next_grace_end()

@@ -136,7 +136,7 @@ impl Replay {
     pub async fn erase(&mut self, ids: BTreeSet<OrderId>) -> anyhow::Result<()> {
         let ids = Vec::from_iter(ids);
         for ids in ids.chunks(MAX_ERASED_IDS) {
-            self.append(Action::Erase(Erasure::new(ids.to_vec())), Level::Six).await?;
+            self.append(Action::Erase(Erasure::new(ids.to_vec()))).await?;
             ensure!(
                 self.machine.state().erased_at() == self.revision(),
                 "a later erasure could not be applied: report this bug"
@@ -154,14 +154,8 @@ impl Replay {
         if missing.is_empty() {
             return Ok(());
         }
-        if self.machine.state().level() < Level::Ten {
-            note(
-                "WARNING: the later removals of tokens raise this backup to level 10, which 1.3.0 cannot restore. To go back to \
-                 that release, restore before-level-10.backup from a replica's folder, with the newest file of tokens",
-            );
-        }
         for hashes in missing.chunks(MAX_TOKENS_IN_REMOVAL) {
-            self.append(Action::RemoveTokens(TokenRemoval::new(hashes.to_vec())), Level::Ten).await?;
+            self.append(Action::RemoveTokens(TokenRemoval::new(hashes.to_vec()))).await?;
         }
         match hashes.difference(&self.removed_tokens()).count() {
             0 => note(format_args!("applied the later removals of {} tokens", missing.len())),
@@ -177,13 +171,13 @@ impl Replay {
         }
     }
 
-    /// Applies `action` in a new log entry of at least feature level `level`, without advancing the store's time.
-    async fn append(&mut self, action: Action, level: Level) -> anyhow::Result<()> {
+    /// Applies `action` in a new log entry of a live feature level, without advancing the store's time.
+    async fn append(&mut self, action: Action) -> anyhow::Result<()> {
         let applied = read_applied(&self.db)?;
         let last = applied.last_log_id.context("the state has no revision")?;
         let command = Command::new(CommandId::new(), KeyOrigin::Made, last.index, action);
         let commands = Commands::new(applied.state.clock.time_ms, vec![command]);
-        let batch = Batch::encode(applied.state.level.max(level), &commands);
+        let batch = Batch::encode(applied.state.level.max(Level::OLDEST_LIVE), &commands);
         let id = StoredLogId { index: last.index + 1, ..last };
         let entry = Entry::new(id.into(), EntryPayload::Normal(batch));
         match apply_until_failure(&mut self.machine, vec![entry]).await? {

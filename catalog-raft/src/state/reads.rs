@@ -9,7 +9,7 @@ use catalog_model::{
         Webhook,
     },
 };
-use catalog_rules::{Catalogue, HeldStock, Level, View, rows::StoredWebhook};
+use catalog_rules::{Catalogue, HeldStock, View, rows::StoredWebhook};
 
 use super::{
     Installing, State, fatal_read,
@@ -94,11 +94,10 @@ impl State {
         self.read(|catalog| Data::WaitingList(catalog.waiting_list(item_number)))
     }
 
-    /// A view of the items for the change feed, and the group's id. `None` if the group's feature level is too low for
-    /// the feed.
-    pub fn view_for_changes(&self) -> Result<Option<(View, u128)>, Installing> {
+    /// A view of the items for the change feed, and the group's id.
+    pub fn view_for_changes(&self) -> Result<(View, u128), Installing> {
         let catalog = self.readable()?;
-        Ok((catalog.level() >= Level::Seven).then(|| (catalog.view(), catalog.group())))
+        Ok((catalog.view(), catalog.group()))
     }
 
     /// All webhook subscriptions, without their secrets.

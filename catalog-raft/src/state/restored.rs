@@ -88,9 +88,6 @@ pub fn bootstrap_from_backup(
         );
         return Err(io::Error::new(io::ErrorKind::InvalidData, why));
     }
-    if level < Level::Seven {
-        tracing::warn!("not all replicas run this version, so no sale is paused: pause waiting lists by hand");
-    }
     let before = reader.header.last_log_id.unwrap_or(StoredLogId { term: 0, index: 0 });
     let id = first_log_id(before, SystemTime::now());
     let header = Header {

@@ -48,7 +48,7 @@ async fn add_and_remove_tokens(shop: &Shop<'_>) -> [String; 2] {
     let layout = &shop.cluster.cluster.layout;
     let catalog = transport::catalog_client(layout, "test", &transport::of_tool(layout).unwrap());
     eventually("the data has the removal", || async {
-        let removals = removed_tokens::read(&catalog).await.and_then(|it| it.removals);
+        let removals = removed_tokens::read(&catalog).await.map(|it| it.removals);
         removals.filter(|all| all.len() == 1).ok_or("it has none")
     })
     .await;

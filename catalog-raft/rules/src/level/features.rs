@@ -105,8 +105,6 @@ features! {
     ShortShelves: Ten,
     /// Starting to track an item accounts for all its shelves, and a return restocks the units that this deducted.
     DriftOfAllShelves: Ten,
-    /// Orders can be erased by age.
-    ErasureByAge: Ten,
     /// Erasure also removes the line titles of channel orders.
     ErasedTitles: Ten,
     /// Notes about an order are stored for retries without a copy of the order, because erasure could not reach that
@@ -114,8 +112,6 @@ features! {
     NotesWithoutOrder: Ten,
     /// Holds and waiting-list entries store the name of the API token that created them.
     HolderNames: Ten,
-    /// The store records which API tokens were removed.
-    RemovedTokens: Ten,
     /// The journal records the changes of each shelf, and each command checks that its stock movements balance.
     ShelvesInJournal: Eleven,
     /// The store also counts the shelves of untracked items that need no shipping, and warns if an item's shelf was not

@@ -49,7 +49,7 @@ pub struct IndexBatch {
 
 impl Reports<'_> {
     /// Builds the next batch of index rows, or returns `None` if there is nothing to index. Nothing is indexed below
-    /// feature level 6, where a return leaves no journal entry and an older release may still take over the disk.
+    /// feature level 6, where a return leaves no journal entry, so an old store is indexed once it has been raised.
     pub fn next_batch(self) -> io::Result<Option<IndexBatch>> {
         let tails =
             [(Table::Orders, self.tail()), (Table::Journal, self.tail()), (Table::Journal, self.shipment_tail())];

@@ -10,7 +10,6 @@ use catalog_model::{
 
 use super::{Reports, scan::Span, shipments::has_reference, waiting_orders::WaitingOrders};
 use crate::{
-    level::Feature,
     units::{Units, kits_in},
     warehouse::locations::or_main,
 };
@@ -98,7 +97,7 @@ impl Reports<'_> {
         // query filters by channel, unmatched lines, customer or reference.
         let is_asked_for = query.item.is_none()
             && (query.channel.is_some() || query.unmatched || query.customer.is_some() || query.reference.is_some());
-        let may_have_kit = self.meta.level.has(Feature::Baskets) && !order.lines.is_empty();
+        let may_have_kit = !order.lines.is_empty();
         let fits = (has_item(&order) || may_have_kit || is_channel_order_id(order.id))
             && query.id_suffix.is_none_or(|suffix| order.id.0 as u32 == suffix)
             && query.from_ms.is_none_or(|from_ms| from_ms <= order.time_ms)

@@ -19,7 +19,6 @@ use super::{
 use crate::{
     currencies::{Era, code_of, currency_of, present_era},
     items::view::View,
-    level::Feature,
     stock::PresentShelves,
     warehouse::locations::{codes_of, main},
 };
@@ -38,9 +37,6 @@ impl Reports<'_> {
         changes: &mut LaterChanges,
     ) -> io::Result<Option<(Revision, Data)>> {
         self.revision = present.view.applied();
-        if !self.meta.level.has(Feature::Journal) {
-            return Ok(Some((self.revision, Data::UpgradeRequired)));
-        }
         let is_known = |code| codes_of(&self.shop).contains(code) || self.shop.former_locations.contains(code);
         if !query.location.as_ref().is_none_or(is_known) {
             let mut page = PastStock::new(Vec::new(), None, 100);

@@ -19,7 +19,6 @@ use crate::{
     baskets::rows::label_rows,
     currencies::{Era, all_eras, code_of, era_at, present_era},
     items::view::View,
-    level::Feature,
     rows::{JournalRow, OrderExtras, Table, id_key},
 };
 
@@ -193,7 +192,7 @@ impl Reports<'_> {
         if periods.iter().any(|period| period.discounted != 0) || sales.items.iter().any(|row| row.discounted != 0) {
             sales.discounted = periods.iter().map(|period| period.discounted).collect();
         }
-        sales.discounts_known = self.meta.level.has(Feature::DiscountsInSales);
+        sales.discounts_known = true;
         self.name_items(&mut sales.items, items);
         sales.currency = currency;
         sales.other_currencies = others.into_iter().collect();

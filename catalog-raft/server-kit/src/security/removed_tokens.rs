@@ -40,8 +40,8 @@ pub(crate) const UNKNOWN: &str =
 #[derive(Debug)]
 pub struct Recorded {
     revision: Revision,
-    /// The hashes of the removed tokens. `None` if the store's feature level is too low to record removals.
-    pub removals: Option<Removals>,
+    /// The hashes of the removed tokens.
+    pub removals: Removals,
 }
 
 /// Reads the removed tokens from the replicated data. Without a quorum, accepts any replica's possibly stale list.
@@ -57,12 +57,8 @@ pub async fn read(catalog: &CatalogClient) -> Option<Recorded> {
 async fn read_at(catalog: &CatalogClient, known: usize, at: ReadAt) -> Option<Recorded> {
     let scope = ReadScope::RemovedTokens(RemovedTokenQuery::new(known as u64));
     let response = catalog.read_v2(None, &scope, at, Instant::now() + TIMEOUT).await.ok()?;
-    let removals = match response.data {
-        Data::RemovedTokens(hashes) => Some(removals_of(&hashes)),
-        Data::UpgradeRequired => None,
-        _ => return None,
-    };
-    Some(Recorded { revision: response.revision, removals })
+    let Data::RemovedTokens(hashes) = response.data else { return None };
+    Some(Recorded { revision: response.revision, removals: removals_of(&hashes) })
 }
 
 impl Security {
@@ -88,7 +84,6 @@ fn start(security: &Arc<Security>, catalog: &CatalogClient, may_record: bool) {
 async fn run(security: Weak<Security>, catalog: CatalogClient, mut may_record: bool) {
     let mut groups = catalog.groups();
     let mut revision = 0;
-    let mut has_level = false;
     while let Some(security) = security.upgrade()
         && let Some(tokens) = &security.tokens
     {
@@ -104,10 +99,9 @@ async fn run(security: Weak<Security>, catalog: CatalogClient, mut may_record: b
             && let Some(response) = response
         {
             revision = response.revision;
-            has_level = response.removals.is_some();
-            tokens.learn(group, response.removals.unwrap_or_default());
+            tokens.learn(group, response.removals);
         }
-        if may_record && has_level && record(&catalog, &tokens.pending(), revision).await == Some(Outcome::Invalid) {
+        if may_record && revision > 0 && record(&catalog, &tokens.pending(), revision).await == Some(Outcome::Invalid) {
             tracing::error!(
                 "the data has no room for more removed tokens: keep the token file, which alone has the latest"
             );

@@ -4,7 +4,6 @@ use std::io;
 
 use catalog_model::encoding::{decode_first, encode, encode_onto};
 use catalog_net::frame::ReplicaProgram;
-use catalog_rules::Level;
 use cluster_config::hint::{self, TOOL};
 use openraft::async_runtime::watch::WatchReceiver;
 
@@ -34,11 +33,6 @@ impl IntegrityMonitor {
     fn own_group(&self) -> u128 {
         if let Some(group) = self.identity.group.get() {
             return *group;
-        }
-        if self.state.level() <= Level::Four {
-            // At these feature levels a group has no id, and reading the id could block on an entry that is being
-            // applied.
-            return 0;
         }
         match self.state.group() {
             0 => 0,

@@ -64,9 +64,7 @@ impl Reads {
         deadline: Instant,
     ) -> Result<(Revision, Data), Refusal> {
         self.reach_cursor(query.after.map_or(0, |cursor| cursor.revision), deadline).await?;
-        let Some((view, group)) = self.state.view_for_changes().map_err(unavailable)? else {
-            return Ok((self.state.applied(), Data::UpgradeRequired));
-        };
+        let (view, group) = self.state.view_for_changes().map_err(unavailable)?;
         let query = query.clone();
         self.bulk.run(deadline, move || (view.applied(), Data::Changes(view.changes(group, &query)))).await
     }

@@ -206,7 +206,7 @@ pub async fn with_those_of_data(mut known: Removals, installed: Option<&Layout>)
         && let Some(recorded) =
             removed_tokens::read(&transport::catalog_client(layout, "cluster-config", &transport)).await
     {
-        known.extend(recorded.removals.unwrap_or_default());
+        known.extend(recorded.removals);
     }
     known
 }
