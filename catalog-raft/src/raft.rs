@@ -4,8 +4,6 @@
 //! update openraft, check the following:
 //!
 //! - `network/tests/guards.rs` provokes faults that earlier versions had. It must still pass.
-//! - A replica of 1.0.0 trusts a commit index from a later term. The guard in `network/wire.rs` must stay as long as a
-//!   peer may run that release.
 //! - openraft never cancels a request to a peer, so each request needs our own timeout (`network/client.rs`).
 //! - No read may rely on a lease, because `network/failover.rs` starts elections before a lease expires:
 //!   `enable_local_lease_read` must stay off.

@@ -41,7 +41,7 @@ impl Clocks {
     }
 
     /// Compares this replica's clock with the times that the other voters sent in one round of reports. A response is
-    /// `None` if it has no usable time, as from release 1.0.0.
+    /// `None` if it came too late for its time to be usable.
     pub(super) fn compare(&self, responses: &[Option<Reading>], voters: usize) {
         let own = now_ms();
         let others = Vec::from_iter(responses.iter().flatten().map(|reading| reading.now_ms()));

@@ -93,7 +93,7 @@ impl Symptom {
 }
 
 impl Finding {
-    /// The finding as `/v1/status` and `/readyz` report it. Releases up to 1.4.0 compare the words of its detail.
+    /// The finding as `/v1/status` and `/readyz` report it.
     pub fn reported(&self) -> symptoms::Finding {
         let detail = match self.symptom {
             Symptom::LargePacketsLost => {

@@ -17,7 +17,6 @@
 //!   without a majority could keep its last followers from voting forever. openraft's `quorum_loss_probe_interval`
 //!   would prevent that too, but it silences a leader whenever its lease runs out, which turns a short pause of the
 //!   followers into an election.
-//! - A replica of 1.0.0 closes the connection when it is polled, and counts as a voter without evidence.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

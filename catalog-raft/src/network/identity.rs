@@ -62,9 +62,7 @@ impl Identity {
             purpose,
             program: Some(self.program()),
         };
-        let (connected, level) = frame::connect_for_level(&self.transport, address, &hello, timeout).await?;
-        self.transfers.connected(receiver, Some(level));
-        Ok(connected)
+        frame::connect_over(&self.transport, address, &hello, timeout).await
     }
 
     /// The description of this program's version and group that is sent to other replicas.

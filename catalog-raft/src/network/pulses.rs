@@ -1,8 +1,7 @@
 //! While this replica leads, sends a pulse (a small liveness message) to every other voter several times per election
 //! timeout. `silence.rs` counts the missing pulses.
 //!
-//! Pulses have their own thread, so a leader that is merely busy keeps sending them. A replica of an older release
-//! closes the connection, and never treats silence as evidence.
+//! Pulses have their own thread, so a leader that is merely busy keeps sending them.
 
 use std::{io, sync::Arc, time::Duration};
 

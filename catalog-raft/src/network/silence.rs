@@ -2,7 +2,7 @@
 //!
 //! A follower counts its own timer ticks since the leader's last pulse (liveness message), heartbeat or append, not
 //! elapsed time, so a pause of the follower is not evidence. Nor is the silence of a leader that has never sent a
-//! pulse, such as a leader of an older release.
+//! pulse: its connection for pulses may not be open yet.
 
 use std::{
     sync::{Mutex, MutexGuard, PoisonError},
@@ -111,7 +111,7 @@ mod tests {
     async fn only_missed_pulses_of_the_current_leader_are_evidence() {
         let (silence, old, leader) = (Silence::default(), Vote::new_committed(1, 2), Vote::new_committed(2, 1));
         silence.heard(leader);
-        assert!(!after(100, &silence, leader), "an older release sends no pulses");
+        assert!(!after(100, &silence, leader), "no pulse has arrived yet");
         silence.pulse(leader);
         advance(PAUSE).await;
         assert!(!after(1, &silence, leader), "this replica was paused itself");

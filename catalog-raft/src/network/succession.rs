@@ -36,7 +36,7 @@ use crate::{
 /// The timeout for a voter's response to a poll on a local network, in pulse intervals.
 const RESPONSE_INTERVALS: u32 = 4;
 /// After this many polls with a majority against the leader, a successor is nominated even if the logs are still
-/// growing: a follower of 1.2.0 keeps accepting entries.
+/// growing, so that the wait for settled logs is bounded.
 const MAX_UNSETTLED: u32 = 10;
 
 /// A voter and the id of its last log entry.
@@ -49,8 +49,7 @@ pub(super) struct Succession<'a> {
     vote: Vote,
     leader: &'a str,
     configs: &'a [BTreeSet<NodeId>],
-    /// A channel to each other voter except the leader. These are separate from Raft's vote channels, because an older
-    /// replica closes the connection when it is polled.
+    /// A channel to each other voter except the leader.
     voters: BTreeMap<NodeId, Channel>,
     /// The successor that the previous poll chose.
     previous: Option<Successor>,
@@ -188,7 +187,7 @@ mod tests {
     fn a_majority_of_each_configuration_must_have_evidence() {
         let two = [(2, true, 1, 9), (3, true, 1, 9)];
         assert_eq!(chosen(&[&[1, 2, 3]], &two), Some(2));
-        assert_eq!(chosen(&[&[1, 2, 3]], &two[..1]), None, "the other is silent, or of an older version");
+        assert_eq!(chosen(&[&[1, 2, 3]], &two[..1]), None, "the other is silent");
         assert_eq!(chosen(&[&[1, 2, 3]], &[two[0], (3, false, 1, 9)]), None);
         assert_eq!(chosen(&[&[1, 2, 3, 4]], &two), None);
         assert_eq!(chosen(&[&[1, 2, 3], &[1, 2, 4]], &two), None);

@@ -14,7 +14,7 @@ use super::{
 use crate::{
     disk::{
         Db,
-        codec::{StoredEntry, StoredLogId, StoredVote},
+        codec::{StoredLogId, StoredVote},
     },
     log::{LogStore, testing::id},
     raft::{Entry, LogId, Vote},
@@ -57,12 +57,6 @@ fn append(term: u64, prev: Option<LogId>, entries: &[LogId], commit: Option<LogI
     AppendRequest { vote: Vote::new_committed(term, 1), prev_log_id: prev, entries, leader_commit: commit }
 }
 
-/// The bytes that release 1.0.0 sends.
-fn unguarded(request: &AppendRequest) -> Vec<u8> {
-    let ids = [request.prev_log_id, request.leader_commit].map(|id| id.map(StoredLogId::from));
-    encode(&(StoredVote::from(request.vote), ids, request.entries.iter().map(StoredEntry::from).collect::<Vec<_>>()))
-}
-
 /// The index that a new follower takes for committed after `request`.
 async fn committed_after(request: AppendRequest) -> Option<u64> {
     let dir = tempfile::tempdir().unwrap();
@@ -78,9 +72,8 @@ async fn committed_after(request: AppendRequest) -> Option<u64> {
 #[tokio::test]
 async fn a_later_terms_commit_index_commits_no_entry_of_an_earlier_leader() {
     let entries = [id(1, 0), id(1, 1), id(1, 2)];
-    let raced = || append(1, None, &entries, Some(id(3, 5)));
-    assert_eq!(committed_after(AppendFrame::decode(&unguarded(&raced())).unwrap()).await, None);
-    assert_eq!(AppendFrame::encode(&raced()), unguarded(&append(1, None, &entries, None)), "for a follower of 1.0.0");
+    let raced = append(1, None, &entries, Some(id(3, 5)));
+    assert_eq!(committed_after(AppendFrame::decode(&AppendFrame::encode(&raced)).unwrap()).await, None);
     let regular = append(1, None, &entries, Some(id(1, 1)));
     assert_eq!(committed_after(AppendFrame::decode(&AppendFrame::encode(&regular)).unwrap()).await, Some(1));
 }
@@ -103,7 +96,7 @@ async fn heartbeats_report_a_lost_entry_a_later_vote_and_a_stalled_disk() {
     raft.shutdown().await.unwrap();
 }
 
-/// The frames are those of 1.2.0, which do not say who has handed over.
+/// The frames do not say who has handed over.
 #[tokio::test]
 async fn only_a_handover_by_the_present_leader_overrides_its_lease() {
     for (term, is_handover, is_granted) in [(6, true, true), (6, false, false), (7, true, false), (5, true, false)] {

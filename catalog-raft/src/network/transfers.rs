@@ -7,7 +7,6 @@ use std::{
 };
 
 use catalog_model::NodeId;
-use catalog_rules::Level;
 use tokio::time::Instant;
 
 use super::window::Window;
@@ -24,7 +23,6 @@ pub struct Transfers {
 
 #[derive(Debug, Default)]
 struct Receiver {
-    takes_parts: bool,
     period: u128,
     current: usize,
     previous: usize,
@@ -37,16 +35,6 @@ impl Default for Transfers {
 }
 
 impl Transfers {
-    /// Records from a handshake the newest feature level that the replica `id` supports.
-    pub(super) fn connected(&self, id: NodeId, level: Option<u8>) {
-        self.lock().entry(id).or_default().takes_parts = level >= Some(Level::Ten as u8);
-    }
-
-    /// Whether the replica `id` accepts an append in parts. Releases up to 1.3.0 accept it only in one frame.
-    pub(super) fn takes_parts(&self, id: NodeId) -> bool {
-        self.lock().get(&id).is_some_and(|receiver| receiver.takes_parts)
-    }
-
     pub(super) fn new_window(&self) -> Window {
         Window::new(self.start)
     }

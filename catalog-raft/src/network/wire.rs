@@ -62,8 +62,7 @@ pub mod kind {
     pub const LEADER_REPORT: u8 = 27;
     /// Shows that the leader is alive. The payload is the leader's vote, and there is no response.
     pub const PULSE: u8 = 28;
-    /// The next bytes of a large [`super::AppendFrame`]. An empty [`APPEND`] follows the last part. Sent only to
-    /// programs that support feature level 10.
+    /// The next bytes of a large [`super::AppendFrame`]. An empty [`APPEND`] follows the last part.
     pub const APPEND_PART: u8 = 32;
     /// Acknowledges that an [`APPEND_PART`] has arrived, not that it is on disk.
     pub const APPEND_RECEIPT: u8 = 33;
@@ -76,7 +75,7 @@ pub const PROBE_BYTES: usize = 1_500;
 /// appends reads as zero.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Condition {
-    /// Whether the replica's disk has space and is responsive. Releases up to 1.2.0 send only this field.
+    /// Whether the replica's disk has space and is responsive.
     pub is_fit: bool,
     /// How long the replica's disk syncs currently take.
     pub sync: Duration,
@@ -86,7 +85,7 @@ pub struct Condition {
     pub is_preferred: bool,
     /// Whether the replica is sending large appends or a snapshot, which delays its other messages a little.
     pub is_transferring: bool,
-    /// What the replica has run out of: 0 for nothing, as earlier releases always send, or else a position in
+    /// What the replica has run out of: 0 for nothing, or else a position in
     /// [`Resource::ALL`] counted from 1.
     pub exhausted: u8,
 }
@@ -103,15 +102,10 @@ impl Condition {
     }
 
     pub fn decode(bytes: &[u8]) -> std::io::Result<Self> {
-        match decode_first(bytes)? {
-            (is_fit, []) => Ok(Self { is_fit, ..Self::default() }),
-            _ => {
-                let sent: Self = decode_first(bytes)?.0;
-                // Cap the peer's durations, so that no calculation with them can overflow.
-                let longest = Duration::from_secs(3_600);
-                Ok(Self { sync: sent.sync.min(longest), stuck: sent.stuck.min(longest), ..sent })
-            }
-        }
+        let sent: Self = decode_first(bytes)?.0;
+        // Cap the peer's durations, so that no calculation with them can overflow.
+        let longest = Duration::from_secs(3_600);
+        Ok(Self { sync: sent.sync.min(longest), stuck: sent.stuck.min(longest), ..sent })
     }
 }
 
@@ -138,7 +132,7 @@ impl AppendFrame {
         encode(&Self {
             vote: request.vote.into(),
             prev: request.prev_log_id.map(Into::into),
-            commit: own_commit(request.vote.into(), request.leader_commit.map(Into::into)),
+            commit: request.leader_commit.map(Into::into),
             entries: request.entries.iter().map(StoredEntry::from).collect(),
         })
     }
@@ -162,15 +156,6 @@ pub fn decode_append(frame: Frame) -> std::io::Result<AppendRequest> {
     AppendFrame::decode(&expected(frame, kind::APPEND)?.payload)
 }
 
-/// Drops a commit index from a later term than the leader's own.
-///
-/// With such an index, a follower of 1.0.0 would commit entries that were replaced. The current openraft ignores such
-/// an index when it receives one. It should not send one either, but that depends on a race which our tests cannot
-/// provoke.
-fn own_commit(vote: StoredVote, commit: Option<StoredLogId>) -> Option<StoredLogId> {
-    commit.filter(|commit| commit.term <= vote.term)
-}
-
 /// The answer to an [`AppendFrame`], sent once all its entries are synced.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AppendAnswer {
@@ -186,7 +171,7 @@ impl From<AppendResult<TypeConfig>> for AppendAnswer {
     fn from(result: AppendResult<TypeConfig>) -> Self {
         match result {
             Ok(matching) => Self::Matching(matching.map(Into::into)),
-            // Released versions cannot read openraft's hint. Without a hint, the leader finds the last common entry by
+            // The frame has no place for openraft's hint. Without a hint, the leader finds the last common entry by
             // bisection.
             Err(AppendError::Conflict { log_id: id, hint: _ }) => Self::Conflict(id.into()),
             Err(AppendError::HigherVote(vote)) => Self::HigherVote(vote.into()),

@@ -58,8 +58,7 @@ pub async fn fresh_reports<'a>(layout: &'a Layout, transport: &Transport) -> Vec
         if report.peer_check_age.is_some_and(|age| age <= waited) {
             return Ok(report);
         }
-        // Older releases, which report no `settings`, do not check their peers.
-        if report.settings.is_none() || layout.tls.is_none() || waited >= PEER_CHECK.0 {
+        if layout.tls.is_none() || waited >= PEER_CHECK.0 {
             return Ok(Report { peers: Vec::new(), peer_check_age: None, ..report });
         }
         sleep(PEER_CHECK.1).await;

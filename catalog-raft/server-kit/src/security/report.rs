@@ -15,8 +15,6 @@ use crate::{firewall::Firewall, metrics::Exposition, resources};
 /// The warning for a layout whose `[roles]` has `anyone = ["read"]`.
 pub(super) const ORDERS_PUBLIC: &str = "anyone = [\"read\"] shows all orders and holds, with customers and notes, without a \
     token: write anyone = [\"browse\"] in the layout, and restart the servers";
-/// How long before a certificate expires to warn, for servers of older releases that report only the time left.
-const EARLIER_NOTICE: Duration = Duration::from_secs(30 * 86_400);
 
 pub(super) fn write(security: &Security, server: &str, page: &mut Exposition<'_>) {
     let validities = security.validities();
@@ -63,7 +61,7 @@ impl Trusted {
     }
 }
 
-/// A server's security report, parsed from its `/metrics`. Fields that an older release does not report are empty.
+/// A server's security report, parsed from its `/metrics`.
 #[derive(Debug, Clone, Default)]
 pub struct Report {
     /// The labels of the files that the server cannot reload, such as `tokens`.
@@ -118,14 +116,7 @@ impl Report {
             let labels = raised("certificate_expiring").find(|labels| labels.contains(kind.label()))?;
             Some((kind, time("certificate_expiry_timestamp_seconds", labels)?))
         };
-        let expiring = if samples(metrics, "certificate_expiring").next().is_some() {
-            [CertificateKind::Cluster, CertificateKind::Public].into_iter().filter_map(expiry).collect()
-        } else {
-            samples(metrics, "certificate_left_seconds")
-                .filter_map(|(_, left)| Duration::try_from_secs_f64(left).ok().filter(|left| *left <= EARLIER_NOTICE))
-                .map(|left| (CertificateKind::Cluster, SystemTime::now() + left))
-                .collect()
-        };
+        let expiring = [CertificateKind::Cluster, CertificateKind::Public].into_iter().filter_map(expiry).collect();
         let expiring_token = |labels| Some((label(labels, "token")?, time("token_expiry_timestamp_seconds", labels)?));
         let trusted = |labels| Some(Trusted { name: label(labels, "authority")?, sha256: label(labels, "sha256")? });
         Self {
@@ -232,9 +223,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn without_files_servers_are_compared_with_each_other_and_an_earlier_release_with_none() {
+    fn without_files_servers_are_compared_with_each_other() {
         let reports = [
-            ("catalog-1", "catalog_certificate_left_seconds 86400.0"),
+            ("catalog-1", "catalog_certificate_expiring{certificate=\"cluster\"} 1\n\
+                catalog_certificate_expiry_timestamp_seconds{certificate=\"cluster\"} 4000000000"),
             ("order-1", "order_tokens_info{digest=\"aa\"} 1\norder_reload_failing{file=\"tokens\"} 0"),
             ("order-2", "order_tokens_info{digest=\"bb\"} 1"),
         ];

@@ -63,11 +63,10 @@ impl ReportConnection {
             write_frame(&mut connected.writer, REPORT, report).await?;
             let frame = connected.reader.next().await?.filter(|frame| frame.kind == REPORT);
             let payload = frame.ok_or(io::ErrorKind::UnexpectedEof)?.payload;
-            let (answer, rest) = decode_first(&payload)?;
-            // An older release sends no time. Ignore the time of a late response too: this replica may have been
-            // paused, so the time would be stale.
+            let ((answer, its_ms), _) = decode_first(&payload)?;
+            // Ignore the time of a late response: this replica may have been paused, so the time would be stale.
             if sent.elapsed() <= within + own.links.round_trip(self.id) {
-                self.clock = decode_first(rest).ok().map(|(its_ms, _)| Reading::new(its_ms));
+                self.clock = Some(Reading::new(its_ms));
             }
             self.connected = Some(connected);
             io::Result::Ok(answer)

@@ -155,7 +155,7 @@ where
             tokio::task::yield_now().await;
         }
         let payload = AppendFrame::encode(request);
-        if payload.len() > MAX_WHOLE_BYTES && self.to.own.transfers.takes_parts(self.to.target) {
+        if payload.len() > MAX_WHOLE_BYTES {
             self.unsent = payload.into();
             return Ok(());
         }

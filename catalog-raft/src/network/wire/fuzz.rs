@@ -13,8 +13,7 @@ fn fuzz_appends() {
     let appends = (made::<Parts>(), vec(entries(), 0..5)).prop_map(|((vote, prev, commit), entries)| AppendFrame {
         vote,
         prev,
-        // A later term's would be dropped on purpose.
-        commit: own_commit(vote, commit),
+        commit,
         entries,
     });
     fuzz_values("appends", appends, encode::<AppendFrame>, |bytes| {

@@ -1,5 +1,4 @@
-//! The `# removed sha256 HASH` lines of the token file. They are comments because release 1.3.0 rejects unknown keys,
-//! and they come last because that release's commands preserve trailing comments.
+//! The `# removed sha256 HASH` lines of the token file: comments at its end, which list the tokens that were removed.
 
 use std::collections::BTreeSet;
 
@@ -70,7 +69,7 @@ mod tests {
         assert_eq!(contents.removed, [sha256(till.as_bytes()), sha256(stolen.as_bytes()), elsewhere].into());
         assert_eq!(Vec::from_iter(contents.tokens.into_iter().map(|it| it.sha256)), [sha256(new.as_bytes())]);
         let text = fs::read_to_string(path).unwrap();
-        assert_eq!(text.matches("[[token]]").count(), 1, "1.3.0 accepts every table");
+        assert_eq!(text.matches("[[token]]").count(), 1);
         assert!(Contents::parse(&text[..text.len() - 5], path).is_err());
     }
 }
