@@ -132,7 +132,7 @@ mod tests {
                 assert_eq!(after.last_drill_ms(false), good_ms, "{notes:?}");
                 assert_eq!(after.last_drill_with_ms(Keys::None), good_ms, "{notes:?}");
                 if deletions == steps.delete.len() {
-                    // Only what counts is left, which is what 1.3.0 relies on.
+                    // Only what counts is left.
                     assert_eq!(notes.len(), usize::from(has_failed) + good_ms.map_or(0, |_| 2), "{notes:?}");
                 }
                 if depth > 1 {

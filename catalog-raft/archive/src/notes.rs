@@ -48,20 +48,17 @@ pub enum Note {
         time_ms: u64,
         has_failed: bool,
     },
-    /// The recipients for which a successful drill had a private key. This is a separate note, because version 1.2.0
-    /// ignores a `Drill` note with a longer name.
+    /// The recipients for which a successful drill had a private key.
     DrilledKeys {
         time_ms: u64,
         keys: Keys,
     },
-    /// The number of accounting discrepancies that a successful drill found, if it found any. Version 1.4.0 ignores
-    /// this note.
+    /// The number of accounting discrepancies that a successful drill found, if it found any.
     DrillDifferences {
         time_ms: u64,
         count: u64,
     },
-    /// Marks the drill with this time as superseded, even if its notes cannot be deleted. Version 1.3.0 ignores this
-    /// note.
+    /// Marks the drill with this time as superseded, even if its notes cannot be deleted.
     DrillReplaced {
         time_ms: u64,
     },

@@ -1,13 +1,8 @@
 //! Messages between an archiver and a replica, on a connection for backups. The archiver sends requests, and the
 //! replica responds to each. Later versions may append fields to a message.
 //!
-//! Since version 1.2, [`Findings`] and an optional [`Ticket`] follow a `Position` request, and [`Details`] follow its
-//! response. Only a replica that sends details supports the requests that are declared after `Entries`.
-//!
-//! Since version 1.3, an optional [`Standing`] follows the ticket, and the number of requested access checks follows
-//! the details.
-//!
-//! After version 1.4, [`Findings::drill_differences`] follows the standing.
+//! A `Position` request is followed by [`Findings`], an optional [`Ticket`], an optional [`Standing`] and
+//! [`Findings::drill_differences`]. Its response is followed by [`Details`] and the number of requested access checks.
 
 use std::net::IpAddr;
 
@@ -76,7 +71,7 @@ pub struct Position {
     pub keeps_log: bool,
 }
 
-/// The fields that replicas since version 1.2 send after their [`Position`].
+/// The fields that a replica sends after its [`Position`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Details {
     /// The replica's clock, in milliseconds since the Unix epoch.

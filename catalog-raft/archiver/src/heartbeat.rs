@@ -38,7 +38,7 @@ async fn next(session: &Session<'_>, link: &mut Link) -> anyhow::Result<Heartbea
         replicas.of(session.group).into_iter().next().context("no replica responds: see catalogctl status")?;
     let (position, details) = link.position(&replicas.catalog, &replica).await?;
     ensure!(position.history == Some(session.group), "the replica has another history by now: wait for the retry");
-    let time_ms = details.context("the replica runs version 1.1.0: upgrade it")?.now_ms.min(super::own_clock_ms());
+    let time_ms = details.now_ms.min(super::own_clock_ms());
     let revision = link.read_index(&replicas.catalog, &replica).await?;
     while session.progress.get().copied < revision {
         ensure!(began.elapsed() < Heartbeat::INTERVAL, "the log is not being copied: see the archiver's warnings");

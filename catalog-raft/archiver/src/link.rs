@@ -39,12 +39,12 @@ impl Link {
         Ok(self.exchange(catalog, to, &encode(&request)).await?.0)
     }
 
-    /// Requests a replica's position. The details are `None` if the replica runs version 1.1.0.
+    /// Requests a replica's position and details.
     pub async fn position(
         &mut self,
         catalog: &CatalogClient,
         to: &ReplicaAddress,
-    ) -> anyhow::Result<(Position, Option<Details>)> {
+    ) -> anyhow::Result<(Position, Details)> {
         self.report(catalog, to, None, None, None).await.map(|(position, details, _)| (position, details))
     }
 
@@ -57,13 +57,16 @@ impl Link {
         report: Option<(HistoryId, Revision, Findings)>,
         ticket: Option<Ticket>,
         standing: Option<Standing>,
-    ) -> anyhow::Result<(Position, Option<Details>, u64)> {
+    ) -> anyhow::Result<(Position, Details, u64)> {
         let (archived, findings) = report.map(|(group, revision, findings)| ((group, revision), findings)).unzip();
         let findings = findings.unwrap_or_default();
         let request =
             encode(&(Request::Position { archived }, &findings, ticket, standing, findings.drill_differences));
         match self.exchange(catalog, to, &request).await? {
-            (Response::Position(position), details, checks) => Ok((position, details, checks)),
+            (Response::Position(position), rest) => {
+                let ((details, checks), _) = decode_first(&rest)?;
+                Ok((position, details, checks))
+            }
             _ => bail!("the replica sent a response of the wrong type: please report this as a bug"),
         }
     }
@@ -89,12 +92,13 @@ impl Link {
         }
     }
 
+    /// Returns the response, and the bytes that follow it.
     async fn exchange(
         &mut self,
         catalog: &CatalogClient,
         to: &ReplicaAddress,
         request: &[u8],
-    ) -> anyhow::Result<(Response, Option<Details>, u64)> {
+    ) -> anyhow::Result<(Response, Vec<u8>)> {
         let mut connected = match self.0.take().filter(|connected| connected.id == to.id) {
             Some(connected) => connected,
             None => connect(catalog, to).await?,
@@ -106,16 +110,13 @@ impl Link {
             frame => frame?.filter(|frame| frame.kind == RESPONSE),
         };
         let frame =
-            frame.context("the replica closed the connection: it has stopped, or its release has no archive")?;
+            frame.context("the replica closed the connection: see catalogctl status")?;
         let (response, rest) = decode_first(&frame.payload)?;
         if let Response::Refused(why) = response {
             bail!(why);
         }
-        let (details, rest) =
-            if rest.is_empty() { (None, rest) } else { decode_first(rest).map(|(it, rest)| (Some(it), rest))? };
-        let checks = if rest.is_empty() { 0 } else { decode_first(rest)?.0 };
         self.0 = Some(connected);
-        Ok((response, details, checks))
+        Ok((response, rest.to_vec()))
     }
 }
 

@@ -30,7 +30,7 @@ const FRESH: Duration = Duration::from_secs(1);
 const FOUNDING_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A replica's last response to a poll, and when the response arrived.
-type Heard = (Position, Option<Details>, Instant);
+type Heard = (Position, Details, Instant);
 
 /// The polled state of all members of the Raft group, and the status that the archiver reports to them.
 pub(crate) struct Replicas {
@@ -92,7 +92,7 @@ impl Replicas {
     /// The positions and details of the responding replicas that belong to this history.
     pub fn details(&self, history: HistoryId) -> Vec<(Position, Details)> {
         let known = self.of(history).into_iter();
-        known.filter_map(|(replica, at)| Some((at, self.positions.borrow().get(&replica.id)?.1.clone()?))).collect()
+        known.filter_map(|(replica, at)| Some((at, self.positions.borrow().get(&replica.id)?.1.clone()))).collect()
     }
 
     /// The earliest and the latest time among the clocks of this machine and of the replicas. No single wrong clock can
@@ -182,7 +182,7 @@ impl Replicas {
                                 .into(),
                         )
                     } else if position.history.is_none() && began.elapsed() > FOUNDING_TIMEOUT {
-                        Some("its group is not founded, or below level 5: see catalogctl upgrade".to_owned())
+                        Some("its group does not serve yet: see catalogctl status".to_owned())
                     } else {
                         None
                     }

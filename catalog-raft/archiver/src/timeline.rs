@@ -117,8 +117,7 @@ impl<'a> Session<'a> {
     }
 }
 
-/// Whether the store has different writes than the archive, or fewer. Fails if `replica` is too far behind to decide. A
-/// replica of version 1.1.0 cannot be checked, and is trusted.
+/// Whether the store has different writes than the archive, or fewer. Fails if `replica` is too far behind to decide.
 pub async fn is_rolled_back(
     catalog: &CatalogClient,
     link: &mut Link,
@@ -126,11 +125,8 @@ pub async fn is_rolled_back(
     group: HistoryId,
     tail: &Tail,
 ) -> anyhow::Result<bool> {
-    let (position, details) = link.position(catalog, replica).await?;
+    let (position, _) = link.position(catalog, replica).await?;
     ensure!(position.history == Some(group), "it has another history by now");
-    if details.is_none() {
-        return Ok(false);
-    }
     if position.applied < tail.end {
         ensure!(
             link.read_index(catalog, replica).await? < tail.end,

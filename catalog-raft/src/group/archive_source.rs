@@ -77,14 +77,11 @@ impl ArchiveSource {
                 return Err(crate::network::unexpected_frame(frame.kind));
             }
             let (request, rest) = decode_first(&frame.payload)?;
-            let ((mut findings, ticket), rest): ((Findings, Option<Ticket>), &[u8]) = match request {
-                Request::Position { .. } if !rest.is_empty() => decode_first(rest)?,
+            let (mut findings, ticket, standing, drill_differences): (Findings, Option<Ticket>, _, _) = match request {
+                Request::Position { .. } => decode_first(rest)?.0,
                 _ => Default::default(),
             };
-            let (standing, rest) = if rest.is_empty() { (None, rest) } else { decode_first(rest)? };
-            if !rest.is_empty() {
-                findings.drill_differences = decode_first(rest)?.0;
-            }
+            findings.drill_differences = drill_differences;
             _place = self.queue.enter(Place { from, ticket, standing });
             if let Request::Position { archived: Some((history, revision)) } = request
                 && let Some(progress) = &self.progress

@@ -17,9 +17,6 @@ use tokio::time::Instant;
 /// An archiver that is silent for this long is ignored, because a machine that loses power does not close its
 /// connections.
 const MAX_SILENCE: Duration = Duration::from_secs(10);
-/// How long a problem that an archiver has reported stays valid. Archivers repeat their check within this time, except
-/// those of 1.3.0, which check only on request, so their problem may be long solved.
-const PROBLEM_LIFETIME: Duration = Duration::from_secs(6 * 60);
 
 /// An archiver's address, and the ticket and status from its latest request.
 #[derive(Debug)]
@@ -72,9 +69,7 @@ impl ArchiverQueue {
                      both the same layout"
                 ));
             }
-            let age = Duration::from_millis(standing.checked_ms_ago?);
-            let problem = standing.problem.as_ref()?;
-            (age < PROBLEM_LIFETIME).then(|| format!("the archiver on {machine} cannot archive: {problem}"))
+            Some(format!("the archiver on {machine} cannot archive: {}", standing.problem.as_ref()?))
         });
         problems.collect()
     }
@@ -91,7 +86,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_standby_is_named_for_a_recent_problem_or_other_settings() {
+    async fn a_standby_is_named_for_a_problem_or_other_settings() {
         let queue = ArchiverQueue::default();
         let enter = |number: u8, standing| {
             let ticket = Some(Ticket { number: number.into(), archiver: 0 });
@@ -101,10 +96,9 @@ mod tests {
             let _places = [enter(2, standing), enter(1, Standing::default())];
             String::from_iter(queue.problems())
         };
-        let refused = |ms| Standing { problem: Some("403".into()), checked_ms_ago: Some(ms), ..Standing::default() };
+        let refused = Standing { problem: Some("403".into()), ..Standing::default() };
         assert_eq!(warning(Standing::default()), "");
-        assert_eq!(warning(refused(60_000)), "the archiver on 10.0.0.2 cannot archive: 403");
-        assert_eq!(warning(refused(600_000)), "", "1.3.0 has not checked since");
+        assert_eq!(warning(refused), "the archiver on 10.0.0.2 cannot archive: 403");
         assert!(warning(Standing { keys: "none".into(), ..Standing::default() }).contains("10.0.0.2 has another"));
         assert!(warning(Standing { url: "s3://b".into(), ..Standing::default() }).contains("10.0.0.2 has another"));
     }
