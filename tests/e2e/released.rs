@@ -19,6 +19,8 @@ mod clients;
 mod later_replica;
 mod own_network;
 mod previous;
+mod raise;
+mod rewind;
 mod webhooks;
 
 /// The folders of three replicas, as 45ca76a left them.

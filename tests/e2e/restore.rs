@@ -131,7 +131,7 @@ async fn a_restore_names_the_replica_whose_old_folder_was_forgotten() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restored_group_starts_at_the_level_that_all_replicas_know() {
     let older = |cluster: &TestCluster| {
-        let level = ("CATALOG_TEST_NEWEST_LEVEL".into(), "5".into());
+        let level = ("CATALOG_TEST_NEWEST_LEVEL".into(), "11".into());
         cluster.override_start("catalog-3", |start| start.environment.push(level));
     };
     let (cluster, ()) = &TestCluster::start_after("restore-mixed", Options::new(), older).await;
@@ -141,5 +141,5 @@ async fn a_restored_group_starts_at_the_level_that_all_replicas_know() {
     sh(cluster, "rm -r catalog-[123]; catalog-raft -i 1 --restore b", 0, "staged").await;
     cluster.start_all().await.expect("all serve again");
     cluster.wait_equal_hashes().await;
-    sh(cluster, "catalogctl upgrade", 0, "at level 5").await;
+    sh(cluster, "catalogctl upgrade", 0, "at level 11").await;
 }

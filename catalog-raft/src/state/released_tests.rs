@@ -93,7 +93,7 @@ async fn data_of_releases_without_an_archive_has_its_recorded_hash() {
 
 #[tokio::test]
 async fn the_folders_of_releases_reconcile_at_the_newest_level() {
-    for commit in ["8f07379", "819eff5", "4d57d33", "04c470f", "9a52a89", "531399e"] {
+    for commit in ["8f07379", "819eff5", "4d57d33", "04c470f", "9a52a89", "531399e", "d3a2940"] {
         let dir = tempfile::tempdir().unwrap();
         unpack_file(&format!("../tests/e2e/released/{commit}/run.tar.xz"), dir.path());
         let mut machine = started(&dir.path().join("catalog-1")).await;

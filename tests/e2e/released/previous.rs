@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, fs, path::Path, process::Command};
 
+use catalog_model::levels::OLDEST_LIVE_LEVEL;
 use local_cluster::launch::ARCHIVER;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -18,16 +19,17 @@ use crate::reports::full_scan::{assert_reports_agree, sell_beyond_the_tail};
 #[derive(Clone, Copy)]
 pub(super) struct Release {
     commit: &'static str,
-    level: u8,
+    pub level: u8,
 }
 
 pub(super) const PREVIEW_1: Release = Release { commit: "45ca76a", level: 1 };
-const BEFORE_1_0: Release = Release { commit: "8f07379", level: 5 };
-const V1_0_0: Release = Release { commit: "819eff5", level: 6 };
-const V1_1_0: Release = Release { commit: "4d57d33", level: 7 };
-const V1_2_0: Release = Release { commit: "04c470f", level: 8 };
-const V1_3_0: Release = Release { commit: "9a52a89", level: 9 };
-const V1_4_0: Release = Release { commit: "531399e", level: 10 };
+pub(super) const PREVIEW_2: Release = Release { commit: "8f07379", level: 5 };
+pub(super) const V1_0_0: Release = Release { commit: "819eff5", level: 6 };
+pub(super) const V1_1_0: Release = Release { commit: "4d57d33", level: 7 };
+pub(super) const V1_2_0: Release = Release { commit: "04c470f", level: 8 };
+pub(super) const V1_3_0: Release = Release { commit: "9a52a89", level: 9 };
+pub(super) const V1_4_0: Release = Release { commit: "531399e", level: 10 };
+pub(super) const V1_5_0: Release = Release { commit: "d3a2940", level: 11 };
 
 impl Release {
     fn file(self, name: &str) -> String {
@@ -37,12 +39,12 @@ impl Release {
         format!("{}/e2e/released/{}/{name}", env!("CARGO_MANIFEST_DIR"), self.commit)
     }
 
-    fn expected(self) -> Expected {
+    pub fn expected(self) -> Expected {
         serde_json::from_slice(&fs::read(self.file("expected.json")).expect("a file")).expect("valid JSON")
     }
 
     /// The files get the present time, so that their age does not vary with the day of the test.
-    fn unpack(self, name: &str, folder: &Path) {
+    pub fn unpack(self, name: &str, folder: &Path) {
         let status = Command::new("tar")
             .args(["--no-same-owner", "--touch", "-xJf", &self.file(name), "-C"])
             .arg(folder)
@@ -50,7 +52,7 @@ impl Release {
         assert!(status.expect("tar").success(), "tar and xz are needed");
     }
 
-    fn archive(self) -> TestArchive {
+    pub fn archive(self) -> TestArchive {
         let archive = TestArchive::unencrypted();
         let objects = archive.objects();
         self.unpack("archive.tar.xz", objects.parent().expect("a folder"));
@@ -61,10 +63,10 @@ impl Release {
 
 /// What the released programs responded.
 #[derive(Deserialize)]
-struct Expected {
-    applied: u64,
+pub(super) struct Expected {
+    pub applied: u64,
     state_hash: String,
-    orders: u64,
+    pub orders: u64,
     list_sha256: String,
     order_ids_sha256: String,
     keys: BTreeMap<String, Value>,
@@ -83,8 +85,13 @@ struct Exchange {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_folders_of_45ca76a_give_the_same_responses_before_and_after_the_level_rises() {
+    open_folders(PREVIEW_1).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_folders_of_8f07379_give_the_same_responses_before_and_after_the_level_rises() {
-    open_folders(BEFORE_1_0).await;
+    open_folders(PREVIEW_2).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -113,8 +120,13 @@ async fn the_folders_of_1_4_0_give_the_same_responses_before_and_after_an_upgrad
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_folders_of_1_5_0_give_the_same_responses_before_and_after_an_upgrade_is_finished() {
+    open_folders(V1_5_0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_backup_of_8f07379_gives_the_same_responses() {
-    restore_backup(BEFORE_1_0, &BEFORE_1_0.file("store.backup")).await;
+    restore_backup(PREVIEW_2, &PREVIEW_2.file("store.backup")).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -143,6 +155,11 @@ async fn the_backup_of_1_4_0_gives_the_same_responses() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_backup_of_1_5_0_gives_the_same_responses() {
+    restore_backup(V1_5_0, &V1_5_0.file("store.backup")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_recovery_from_the_archive_of_1_1_0_gives_the_same_responses() {
     recover_archive(V1_1_0).await;
 }
@@ -160,6 +177,11 @@ async fn a_recovery_from_the_archive_of_1_3_0_gives_the_same_responses() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_recovery_from_the_archive_of_1_4_0_gives_the_same_responses() {
     recover_archive(V1_4_0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_recovery_from_the_archive_of_1_5_0_gives_the_same_responses() {
+    recover_archive(V1_5_0).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -182,11 +204,16 @@ async fn the_archiver_continues_the_archive_of_1_4_0() {
     continue_archive(V1_4_0, 3, 817).await;
 }
 
-/// The folders of 1.4.0 are some writes past the recorded hash. The recovery from its archive checks that one.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_archiver_continues_the_archive_of_1_5_0() {
+    continue_archive(V1_5_0, 3, 834).await;
+}
+
+/// The folders of 1.4.0 and 1.5.0 are some writes past the recorded hash. The recoveries from their archives check it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_folder_has_its_recorded_state_hash() {
     let Some(cluster) = prepare_layout_4("").await else { return };
-    for release in [PREVIEW_1, BEFORE_1_0, V1_0_0, V1_1_0, V1_2_0, V1_3_0] {
+    for release in [PREVIEW_1, PREVIEW_2, V1_0_0, V1_1_0, V1_2_0, V1_3_0] {
         release.unpack("run.tar.xz", &cluster.cluster.run_dir);
         // Alone, a replica cannot commit anything that would change its hash.
         for node in cluster.catalogs() {
@@ -253,14 +280,16 @@ async fn start_on_folders(release: Release, tables: &str) -> Option<TestCluster>
 
 async fn open_folders(release: Release) {
     let Some(cluster) = start_on_folders(release, "").await else { return };
-    assert_recorded_responses(&cluster, release, release.level).await;
+    assert_recorded_responses(&cluster, release, OLDEST_LIVE_LEVEL).await;
 
     cluster.raise_level().await.expect("all replicas run this release");
     assert_recorded_responses(&cluster, release, NEWEST).await;
     cluster.kill_at_once(&cluster.cluster.nodes());
     cluster.start_all().await.expect("it serves again");
     assert_recorded_responses(&cluster, release, NEWEST).await;
-    assert_old_holds_count(&cluster).await;
+    if release.level >= PREVIEW_2.level {
+        assert_old_holds_count(&cluster).await;
+    }
     let shop = Shop::new(&cluster);
     if release.level >= V1_3_0.level {
         assert_old_report_continues(&shop, LineIds::Absent).await;
