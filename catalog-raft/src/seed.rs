@@ -118,8 +118,8 @@ fn adding(items: Vec<NewItem>) -> Action {
     }
 }
 
-/// Proposes what the store lacks to serve, its level and its initial items, whenever this replica leads. Returns only if Raft stops, or if a dev store cannot
-/// load the items.
+/// Proposes what the store lacks to serve, its level and its initial items, whenever this replica leads. Returns only
+/// if Raft stops, or if a dev store cannot load the items.
 pub async fn load_once(raft: &Raft, reads: &Reads, proposals: &Proposals, layout: &Layout) -> anyhow::Result<()> {
     let mut server = raft.server_metrics();
     while reads.check_loaded().is_err() {

@@ -109,8 +109,7 @@ impl Link {
             Err(error) if error.kind() == ErrorKind::TimedOut => bail!("no response: see catalogctl status"),
             frame => frame?.filter(|frame| frame.kind == RESPONSE),
         };
-        let frame =
-            frame.context("the replica closed the connection: see catalogctl status")?;
+        let frame = frame.context("the replica closed the connection: see catalogctl status")?;
         let (response, rest) = decode_first(&frame.payload)?;
         if let Response::Refused(why) = response {
             bail!(why);

@@ -6,8 +6,8 @@ use catalog_rules::rows::Table;
 /// The newest version of the disk format. A database's version is checked when it is opened, and follows the group's
 /// feature level: see [`Level::format`](catalog_rules::Level::format).
 pub const FORMAT: u32 = 13;
-/// The format version of a new database. An older database is raised to this version when it is opened. The first entry of a live
-/// feature level raises it further.
+/// The format version of a new database. An older database is raised to this version when it is opened. The first entry
+/// of a live feature level raises it further.
 pub const FIRST_FORMAT: u32 = 5;
 /// The oldest format version that can be opened. In version 2 all item rows are up to date. Up to version 3 there are
 /// no records that are kept for a day. Up to version 4 there are no holds, and orders store only their lines. Up to

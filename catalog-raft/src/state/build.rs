@@ -90,12 +90,17 @@ fn write_snapshot(db: &Db, items: View, folder: &Path, frozen: impl FnOnce()) ->
     Ok((header, writer.finish()?))
 }
 
-/// Writes and verifies the rows of a snapshot file, which the caller finishes. All iterators are opened before `frozen` is called, and nothing is applied until then, so
-/// they all see the same state.
+/// Writes and verifies the rows of a snapshot file, which the caller finishes. All iterators are opened before `frozen`
+/// is called, and nothing is applied until then, so they all see the same state.
 ///
 /// A RocksDB snapshot would do too, but on its release RocksDB rewrites all files that were moved to the last level
 /// without a compaction, which is most of the orders.
-pub(super) fn write_rows(db: &Db, items: View, folder: &Path, frozen: impl FnOnce()) -> io::Result<(Header, SnapshotWriter)> {
+pub(super) fn write_rows(
+    db: &Db,
+    items: View,
+    folder: &Path,
+    frozen: impl FnOnce(),
+) -> io::Result<(Header, SnapshotWriter)> {
     let open = |table| {
         let mut options = ReadOptions::default();
         // The rows are read only once, and must not evict the data that orders need from the block cache.

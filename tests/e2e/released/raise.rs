@@ -5,7 +5,9 @@ use tests::{TestCluster, eventually, shop::Shop};
 
 use super::{
     own_network::prepare_layout_4,
-    previous::{PREVIEW_1, PREVIEW_2, Release, V1_0_0, V1_1_0, V1_2_0, V1_3_0, V1_4_0, V1_5_0, assert_recorded_responses},
+    previous::{
+        PREVIEW_1, PREVIEW_2, Release, V1_0_0, V1_1_0, V1_2_0, V1_3_0, V1_4_0, V1_5_0, assert_recorded_responses,
+    },
     rewind::{Past, forget_other_replicas},
 };
 
@@ -119,14 +121,19 @@ async fn prepare_unequal_tails(release: Release) -> Option<TestCluster> {
     unpack(&cluster, release);
     let end = release.expected().applied;
     let has_archive = release.level >= V1_1_0.level;
-    let past = if has_archive { Past::in_archive(&release.archive()).await } else { Past::in_folder(&cluster.data("catalog-1")) };
+    let past = if has_archive {
+        Past::in_archive(&release.archive()).await
+    } else {
+        Past::in_folder(&cluster.data("catalog-1"))
+    };
     past.rewind(&cluster.data("catalog-1"), end - 20, None).await;
     past.rewind(&cluster.data("catalog-2"), end - 90, None).await;
     past.rewind(&cluster.data("catalog-3"), end - 250, Some(end - 150)).await;
     Some(cluster)
 }
 
-/// Checks every recorded order and response, that the replicas agree, that each has kept the same old state, and a sale.
+/// Checks every recorded order and response, that the replicas agree, that each has kept the same old state, and a
+/// sale.
 async fn assert_whole_and_selling(cluster: &TestCluster, release: Release) {
     assert_recorded_responses(cluster, release, LIVE).await;
     if release.level < LIVE {

@@ -9,7 +9,9 @@ use catalog_raft::{
         Db,
         codec::{StoredLogId, decode_entry, to_bytes},
         files_with_extension, is_in_use,
-        keys::{CF_LOG, CF_META, CF_STATE, META_COMMITTED, META_KNOWN_REPLICAS, META_PURGED, STATE_INSTALLING, log_key},
+        keys::{
+            CF_LOG, CF_META, CF_STATE, META_COMMITTED, META_KNOWN_REPLICAS, META_PURGED, STATE_INSTALLING, log_key,
+        },
     },
     log::LogStore,
     state::{SNAPSHOTS, StateMachine, read_applied},

@@ -225,8 +225,11 @@ mod tests {
     #[test]
     fn without_files_servers_are_compared_with_each_other() {
         let reports = [
-            ("catalog-1", "catalog_certificate_expiring{certificate=\"cluster\"} 1\n\
-                catalog_certificate_expiry_timestamp_seconds{certificate=\"cluster\"} 4000000000"),
+            (
+                "catalog-1",
+                "catalog_certificate_expiring{certificate=\"cluster\"} 1\n\
+                catalog_certificate_expiry_timestamp_seconds{certificate=\"cluster\"} 4000000000",
+            ),
             ("order-1", "order_tokens_info{digest=\"aa\"} 1\norder_reload_failing{file=\"tokens\"} 0"),
             ("order-2", "order_tokens_info{digest=\"bb\"} 1"),
         ];
