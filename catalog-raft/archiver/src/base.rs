@@ -15,7 +15,7 @@ use catalog_net::{
     backoff::Backoff,
     client::{BackupPart, BackupStream, ReplicaAddress},
 };
-use http_api::older_peers::is_busy_with_backup;
+use http_api::peer_refusals::is_busy_with_backup;
 use server_kit::text::grouped;
 use tokio::{
     sync::{mpsc, oneshot},

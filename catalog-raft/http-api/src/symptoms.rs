@@ -8,8 +8,8 @@ pub use diagnosis::{Diagnosis, diagnose};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-/// Separates the name of a sick replica from its symptom. Releases up to 1.4.0 split warnings at these words.
-pub(crate) const IS_SICK: &str = "is sick:";
+/// Separates the name of a sick replica from its symptom.
+const IS_SICK: &str = "is sick:";
 
 /// The codes of the findings that mean that a replica's machine or network is sick.
 pub const SYMPTOMS: [&str; 5] = ["large_packets_lost", "no_commits", "slow_responses", "slow_disk", "unreliable"];
@@ -92,8 +92,7 @@ impl Unready {
         json!({"error": self.why, "state": self.state.unwrap_or(UNREADY), "findings": self.findings})
     }
 
-    /// Reads the body of any server's error response. A body that is not JSON becomes the reason. Tools call
-    /// `older_peers::unready`, which also understands replicas that give no state.
+    /// Reads the body of any server's error response. A body that is not JSON becomes the reason.
     pub fn parse(body: &[u8]) -> Self {
         let document: Value = serde_json::from_slice(body).unwrap_or_default();
         let text = String::from_utf8_lossy(body);

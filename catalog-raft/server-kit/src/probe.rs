@@ -9,10 +9,7 @@ use anyhow::Context;
 use catalog_net::{Transport, is_certificate_error};
 use cluster_config::Layout;
 use futures::future::join_all;
-use http_api::{
-    older_peers,
-    symptoms::{Finding, Unready},
-};
+use http_api::symptoms::{Finding, Unready};
 use hyper::StatusCode;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::time::timeout;
@@ -48,7 +45,7 @@ pub struct Status {
     /// Problems that an operator should fix.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
-    /// The warnings with codes. Read them with [`older_peers::findings`], because earlier releases send none.
+    /// The warnings with codes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub findings: Vec<Finding>,
     /// The ids and fingerprints of the requests that the replica refuses: the layout's `blocked_requests`.
@@ -93,7 +90,7 @@ async fn succeeds(layout: &Layout, node: &str, path: &str) -> Result<(), Unready
         Ok(Some(answer)) if answer.status.is_success() => Ok(()),
         // With `[roles]` but without TLS this program cannot authenticate, so a 401 counts as ready.
         Ok(Some(answer)) if answer.status == StatusCode::UNAUTHORIZED => Ok(()),
-        Ok(Some(answer)) => Err(older_peers::unready(answer.text.as_bytes())),
+        Ok(Some(answer)) => Err(Unready::parse(answer.text.as_bytes())),
         Ok(None) => Err(Unready { is_silent: true, .."no answer yet".into() }),
         Err(error)
             if error.is::<hyper::Error>() || error.downcast_ref().is_some_and(|error| !is_certificate_error(error)) =>

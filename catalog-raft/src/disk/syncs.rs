@@ -6,7 +6,6 @@ use std::{
     time::Duration,
 };
 
-use http_api::older_peers::STALLED_DISK;
 use tokio::time::Instant;
 
 /// The disk counts as stalled while a sync has been running for longer than this. Healthy virtual disks can pause for a
@@ -103,7 +102,7 @@ impl Drop for RunningSync<'_> {
 
 impl fmt::Display for Stall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{STALLED_DISK} for {} s: check the disk and its machine", self.0.as_secs())
+        write!(f, "the disk has not finished a sync for {} s: check the disk and its machine", self.0.as_secs())
     }
 }
 

@@ -12,7 +12,7 @@ use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
     frame::{FrameReader, MAX_CHUNK, write_frame},
 };
-use http_api::older_peers::BUSY;
+use http_api::peer_refusals::BUSY;
 use server_kit::bulk::CommitRate;
 use tokio::{
     io::AsyncWrite,

@@ -5,7 +5,7 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use http_api::{dev_store, older_peers::CLOCK_IS};
+use http_api::dev_store;
 use tokio::{sync::SetOnce, time::timeout};
 
 use super::agreed_time::{AgreedTime, Reading, TOLERATED_MS};
@@ -92,7 +92,9 @@ impl Clocks {
         let offset = Some(self.offset_ms()).filter(|offset| offset.unsigned_abs() > TOLERATED_MS)?;
         let seconds = offset.unsigned_abs() / 1000;
         let side = if offset > 0 { "ahead of" } else { "behind" };
-        Some(format!("{CLOCK_IS} {seconds} s {side} the other replicas: synchronise the clocks, for example with NTP"))
+        Some(format!(
+            "its clock is {seconds} s {side} the other replicas: synchronise the clocks, for example with NTP"
+        ))
     }
 
     fn lock(&self) -> MutexGuard<'_, Compared> {

@@ -26,7 +26,7 @@ use catalog_net::{
 use cluster_config::{CatalogNode, Layout};
 use futures::future::join_all;
 use http_api::{
-    older_peers::HALTED_AT,
+    peer_refusals::HALTED_AT,
     refusals::UNAVAILABLE,
     response::{RETRY_SECONDS, Refused, Surface},
     symptoms::{HALTED, Unready},

@@ -30,7 +30,6 @@ use cluster_config::hint::TOOL;
 use http_api::{
     backend::Backend,
     dev_store,
-    older_peers::{NO_MEMBER_YET, NOT_CHECKED_YET},
     response::{IDEMPOTENCY_KEY, RETRY_SECONDS},
     routes::{self, Server},
     symptoms::{Finding, SICK, STALLED, STARTING, Unready, WRONG_CLOCK},
@@ -217,7 +216,7 @@ impl Api {
             return Some(if joins {
                 format!("a learner, without a vote: see {TOOL} add").into()
             } else {
-                Unready::new(STARTING, NO_MEMBER_YET)
+                Unready::new(STARTING, "not yet a member of a group")
             });
         }
         if let Err(refusal) = self.reads.check_readable()
@@ -238,7 +237,7 @@ impl Api {
             return Some(format!("catching up: at revision {} of {revision}", self.reads.state().applied()).into());
         }
         if !self.integrity.is_accepted() {
-            return Some(Unready::new(STARTING, NOT_CHECKED_YET));
+            return Some(Unready::new(STARTING, "no other replica has checked this one since it started"));
         }
         None
     }

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use catalog_model::{Revision, protocol::Status};
 
 use futures::stream;
-use http_api::{backend::request::Call, older_peers::is_halted, refusals::OVERLOADED};
+use http_api::{backend::request::Call, peer_refusals::is_halted, refusals::OVERLOADED};
 use hyper::{
     StatusCode,
     header::{CACHE_CONTROL, HeaderValue, VARY},

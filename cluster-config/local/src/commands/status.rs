@@ -4,10 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog_model::protocol::DIFFERS;
 use cluster_config::hint::TOOL;
-use http_api::{
-    older_peers,
-    symptoms::{HALTED, UNREADY, Unready, diagnose, is_unready},
-};
+use http_api::symptoms::{HALTED, UNREADY, Unready, diagnose, is_unready};
 use local_cluster::launch::{Cluster, State, supervised_in};
 use serde::Serialize;
 use server_kit::{
@@ -62,8 +59,7 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
         if let Some(line) = blocked_line(statuses.values().map(|status| &status.blocked_requests[..])) {
             say!("{line}");
         }
-        let findings = |node, status: &Status| older_peers::findings(node, &status.findings, &status.warnings);
-        let reports = Vec::from_iter(statuses.iter().map(|(node, status)| (node.as_str(), findings(node, status))));
+        let reports = Vec::from_iter(statuses.iter().map(|(node, status)| (node.as_str(), status.findings.clone())));
         for (node, findings) in &reports {
             findings.iter().filter(|finding| !finding.is_symptom()).for_each(|finding| say!("{node}: {finding}"));
         }

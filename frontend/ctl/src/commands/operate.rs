@@ -5,10 +5,7 @@ use std::time::Duration;
 use catalog_model::NodeId;
 use catalog_net::client::{CatalogClient, Error};
 use futures::future::join_all;
-use http_api::{
-    older_peers,
-    symptoms::{Finding, WRONG_CLOCK},
-};
+use http_api::symptoms::{Finding, WRONG_CLOCK};
 use serde::{Deserialize, Serialize};
 use server_kit::security::transport;
 use tokio::time::{Instant, sleep};
@@ -35,8 +32,6 @@ struct Built {
 struct Reported {
     role: String,
     last_log: u64,
-    #[serde(default)]
-    warnings: Vec<String>,
     #[serde(default)]
     findings: Vec<Finding>,
     /// The error that keeps the replica from writing a snapshot, if any.
@@ -123,8 +118,7 @@ async fn with_right_clock(
     let mut right = Vec::new();
     let mut wrong = Vec::new();
     for (id, name, status) in statuses.into_iter().flatten() {
-        let findings = older_peers::findings(name, &status.findings, &status.warnings);
-        match findings.iter().find(|finding| finding.code == WRONG_CLOCK) {
+        match status.findings.iter().find(|finding| finding.code == WRONG_CLOCK) {
             _ if matches!(status.role.as_str(), "leader" | "learner") => {}
             Some(warning) => wrong.push(format!("{name}: {warning}")),
             None => right.push((status.last_log, id)),

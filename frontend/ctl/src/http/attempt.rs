@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use catalog_net::{is_own_certificate_refused, tls_error};
-use http_api::older_peers;
 use reqwest::{
     Client,
     header::{HeaderMap, RETRY_AFTER},
@@ -96,7 +95,7 @@ fn classify(front: &str, status: u16, headers: &HeaderMap, body: Bytes) -> Attem
         }
         Some(problem) if matches!(status, 408 | 429 | 503) => {
             // The server's advice is left out, because this program knows more about earlier attempts.
-            let cause = problem.fields["reason"].as_str().unwrap_or_else(|| older_peers::cause(&problem.detail));
+            let cause = problem.fields["reason"].as_str().unwrap_or(&problem.detail);
             Attempt::NotDone(format!("{front}: {cause}"), wait)
         }
         None if status == 429 => Attempt::NotDone(format!("{front}: too many requests"), wait),

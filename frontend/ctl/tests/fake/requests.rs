@@ -113,7 +113,7 @@ fn an_erasure_whose_response_was_lost_does_not_claim_that_the_customer_is_unknow
 #[test]
 fn a_run_with_a_given_key_does_not_claim_that_nothing_was_done() {
     let store = FakeStore::open(3);
-    let busy = r#"{"type": "/problems/unavailable", "title": "Unavailable", "status": 503,
+    let busy = r#"{"type": "/problems/unavailable", "title": "Unavailable", "status": 503, "reason": "no leader",
         "detail": "no leader; this attempt did nothing, but an earlier one may have: ask again under the same key"}"#;
     let buy = ["buy", "1", "--timeout", "1"];
     store.reply_with(vec![Reply::Answer(503, busy); 100]);

@@ -9,7 +9,7 @@ use std::{
 
 use bytes::Bytes;
 use catalog_net::client::{BackupPart, BackupStream, CatalogClient, ReplicaAddress};
-use http_api::older_peers::is_busy_with_backup;
+use http_api::peer_refusals::is_busy_with_backup;
 use rustix::process::nice;
 use snapshot_file::{BackupWriter, Contents};
 use tempfile::NamedTempFile;

@@ -4,10 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use catalog_model::protocol::DIFFERS;
 use futures::future::join_all;
-use http_api::{
-    older_peers,
-    symptoms::{Finding, HALTED, UNREADY, Unready},
-};
+use http_api::symptoms::{Finding, HALTED, UNREADY, Unready};
 use reqwest::Client;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use server_kit::{
@@ -214,7 +211,7 @@ async fn server(http: &Client, scheme: &str, seen: ServerView) -> Server {
     let (state, unready) = match sent {
         Ok(answer) if answer.status().is_success() => ("up", None),
         Ok(answer) => {
-            let unready = older_peers::unready(&answer.bytes().await.unwrap_or_default());
+            let unready = Unready::parse(&answer.bytes().await.unwrap_or_default());
             (unready.state.unwrap_or(UNREADY), Some(unready))
         }
         Err(_) if active => ("up", None),
@@ -240,9 +237,7 @@ pub(super) fn reported(servers: &[Server]) -> impl Iterator<Item = &Status> {
 /// The name and the findings of each replica that has responded.
 pub(super) fn findings(servers: &[Server]) -> Vec<(&str, Vec<Finding>)> {
     let reports = servers.iter().filter_map(|Server { node, replica, .. }| match replica {
-        Some(Replica::Reported(status)) => {
-            Some((&**node, older_peers::findings(node, &status.findings, &status.warnings)))
-        }
+        Some(Replica::Reported(status)) => Some((&**node, status.findings.clone())),
         _ => None,
     });
     reports.collect()

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use http_api::symptoms::{Finding, SYMPTOMS};
 use server_kit::security::report::Report;
 
 use super::{
@@ -168,7 +169,8 @@ fn an_unreachable_machine_is_one_gap_and_blames_no_firewall_if_it_is_sick() {
         assert!(matches!(&verdict.gaps[..], [only] if only.what.contains("fail between c and a, b")), "{verdict}");
         for server in &mut store.servers {
             let Some(Replica::Reported(status)) = &mut server.replica else { continue };
-            status.warnings = vec!["catalog-3 is sick: check the MTU".to_owned()];
+            status.findings = vec![Finding::new(SYMPTOMS[0], "catalog-3", "check the MTU")];
+            status.warnings = status.findings.iter().map(ToString::to_string).collect();
             server.warnings.clone_from(&status.warnings);
         }
         let verdict = store.verdict();
