@@ -78,7 +78,7 @@ async fn a_buy_is_answered_to_the_byte_with_its_headers() {
     assert_eq!(response.text().await.unwrap(), "\"Record successfully bought\"");
     let command = shop.catalog.commands().pop().unwrap();
     assert_eq!((command.id, command.origin), (id, KeyOrigin::Made));
-    assert!(command.born >= START);
+    assert!(command.issued_at >= START);
 
     for (path, body) in [("/buy/", "{\"item_number\": 1}"), ("/buy", "{\"item_number\": \"1\"}")] {
         assert_eq!(shop.post(path, body).await.text().await.unwrap(), "\"Record successfully bought\"");

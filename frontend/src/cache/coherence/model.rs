@@ -137,7 +137,7 @@ struct World {
 impl World {
     fn new(tombstones: usize) -> Self {
         let first = State { topic: 0, named: 1 };
-        let mut cache = Cache::new(Bounds { entries: 8, weight: 1000, tombstones }, 1);
+        let cache = Cache::new(Bounds { entries: 8, weight: 1000, tombstones }, 1);
         Self {
             now: 100,
             step: 0,
