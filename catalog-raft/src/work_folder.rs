@@ -3,20 +3,16 @@
 use std::{
     ffi::OsString,
     fs::{self, DirBuilder, File},
-    io::{self, Read},
+    io,
     os::unix::fs::DirBuilderExt,
     path::{Path, PathBuf},
 };
 
 use anyhow::{Context, ensure};
 use server_kit::output::note;
-use snapshot_file::BackupWriter;
 use tempfile::NamedTempFile;
 
 use crate::disk::sync_dir;
-
-/// The size of the chunks in which a snapshot is copied to the backup.
-const CHUNK_BYTES: u64 = 1 << 20;
 
 /// A temporary folder next to the backup that is to be written. Removed on drop.
 #[derive(Debug)]
@@ -43,17 +39,8 @@ impl WorkFolder {
 
     /// Writes a snapshot as the backup, durably and readable by its owner alone.
     pub fn publish(&self, snapshot: &Path) -> io::Result<()> {
-        let snapshot = File::open(snapshot)?;
-        let next_chunk = || {
-            let mut chunk = Vec::new();
-            (&snapshot).take(CHUNK_BYTES).read_to_end(&mut chunk).map(|_| chunk)
-        };
-        let mut chunk = next_chunk()?;
-        let mut writer = BackupWriter::new(NamedTempFile::new_in(&self.folder)?, &chunk)?;
-        while !chunk.is_empty() {
-            writer.write_all(&chunk)?;
-            chunk = next_chunk()?;
-        }
+        let mut writer = snapshot_file::compressor(NamedTempFile::new_in(&self.folder)?)?;
+        io::copy(&mut File::open(snapshot)?, &mut writer)?;
         let draft = writer.finish()?;
         draft.as_file().sync_all()?;
         draft.persist_noclobber(&self.backup)?;

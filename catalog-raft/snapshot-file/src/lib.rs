@@ -14,7 +14,7 @@ pub use catalog_rules::reconcile::Reconciliation;
 
 pub use self::{
     check::{Checked, Contents, check, check_and_reconcile, check_for_restore, peek, peek_state},
-    compression::{BackupWriter, Compressor, compressor, decompressor},
+    compression::{Compressor, compressor, decompressor},
     header::Header,
     history::History,
     reader::{Reader, Rows},

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use catalog_net::client::{BackupPart, BackupStream, CatalogClient, ReplicaAddress};
 use http_api::peer_refusals::is_busy_with_backup;
 use rustix::process::nice;
-use snapshot_file::{BackupWriter, Contents};
+use snapshot_file::{Compressor, Contents};
 use tempfile::NamedTempFile;
 use tokio::sync::{mpsc, oneshot};
 
@@ -145,11 +145,8 @@ async fn forward(stream: &mut BackupStream, mut missing: u64, parts: mpsc::Sende
 
 /// Writes the received chunks as a backup file while verifying them. Returns the result of the verification and the
 /// size written. The outer error is a failure to write.
-fn write_checked(mut parts: mpsc::Receiver<Bytes>, to: Destination) -> io::Result<(io::Result<Contents>, u64)> {
-    let part = parts.blocking_recv().unwrap_or_default();
-    let mut writer = BackupWriter::new(to, &part)?;
-    writer.write_all(&part)?;
-    let mut tee = Tee { parts, part, writer, failed: None };
+fn write_checked(parts: mpsc::Receiver<Bytes>, to: Destination) -> io::Result<(io::Result<Contents>, u64)> {
+    let mut tee = Tee { parts, part: Bytes::new(), writer: snapshot_file::compressor(to)?, failed: None };
     let checked = snapshot_file::check(&mut tee);
     tee.failed.map_or(Ok(()), Err)?;
     if checked.is_err() {
@@ -187,7 +184,7 @@ impl Write for Destination {
 struct Tee {
     parts: mpsc::Receiver<Bytes>,
     part: Bytes,
-    writer: BackupWriter<Destination>,
+    writer: Compressor<Destination>,
     /// The error from writing to the target, kept separately so that it is not mistaken for a damaged backup.
     failed: Option<io::Error>,
 }
