@@ -52,7 +52,7 @@ pub enum Stage {
     Apply,
     /// Time spent waiting for a server that did not respond.
     NoResponse,
-    /// Time spent waiting for a server whose release reports no stages.
+    /// Time spent waiting for a server whose report of the stages did not arrive.
     Unreported,
     /// All remaining time in the server that received the client's request.
     Local,

@@ -38,7 +38,7 @@ pub struct SalesReport {
     /// Other currencies that have sales or returns in the period. Request a separate report for each with `currency`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_currencies: Vec<String>,
-    /// True if the report sums discounts, so that an absent `discounted` means none. Absent below level 11.
+    /// Always true: the report sums discounts, so an absent `discounted` means none.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub discounts_known: bool,
 }

@@ -115,8 +115,7 @@ refusals! {
         remedy: "Move or ship the units, add another location that sells always, or wait a moment. `main` can never be \
             removed.",
         (Warehouse(WarehouseFault::LocationInUse, refusal) if location(refusal) == MAIN) => []
-            "main cannot be removed, and below level 8 it always sells: to stop selling from main, finish any upgrade \
-            and set its sells to never";
+            "main cannot be removed: to stop selling from main, set its sells to never";
         (Warehouse(WarehouseFault::LocationInUse, refusal)) => []
             "{} has free, held, committed, owed or promised units{}, and nothing was done: move or ship them first, or \
             count them if their item is untracked",

@@ -23,9 +23,6 @@ pub async fn sales(tools: &mut Tools, args: &Sales) -> Result<(), Failure> {
     let prices = tools.prices().await;
     if tools.out.format == Format::Csv {
         note(caption(&first));
-        if !first.discounts_known {
-            note("discounted_amount is empty, because the store sums discounts only from level 11 on");
-        }
         tools.out.csv(csv_header(&first))?;
     }
     let mut reports = vec![first];
@@ -211,6 +208,6 @@ fn csv_rows(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow
         cells
             .number(prices.decimal(row.refunded.map_or(0, |refunds| refunds.amount)))
             .number(prices.decimal(row.corrected.map_or(0, |corrections| corrections.amount)))
-            .optional_number(report.discounts_known.then(|| prices.decimal(discounted)))
+            .number(prices.decimal(discounted))
     })
 }
