@@ -1,8 +1,8 @@
 //! The Rust client of the catalog: commands, outcomes, reads and changes, and a [client](client::CatalogClient) that
 //! finds the leader and retries requests. The commands, outcomes and reads are in [`v2`].
 //!
-//! Everything in this reference keeps working in the next release, unless its changelog has an upgrade step. The crates that it re-exports from are
-//! internal.
+//! Everything in this reference keeps working in the next release, unless its changelog has an upgrade step. The crates
+//! that it re-exports from are internal.
 
 #![warn(missing_docs)]
 

@@ -129,12 +129,17 @@ impl Reads {
     }
 
     /// Refuses if this replica has stopped serving, or its state is still below the oldest live feature level.
-    pub fn check_readable(&self) -> Result<(), Refusal> {
+    fn check_readable(&self) -> Result<(), Refusal> {
         self.check_fault()?;
         if self.state.is_live() {
             return Ok(());
         }
-        Err(Refusal::Unavailable(if self.state.is_unused() { LOADING } else { NOT_RAISED }.to_owned()))
+        Err(Refusal::Unavailable(self.awaits_raise().unwrap_or(LOADING).to_owned()))
+    }
+
+    /// Why this replica does not serve, if it has the data of an old release and has not yet applied the raise.
+    pub fn awaits_raise(&self) -> Option<&'static str> {
+        (!self.state.is_live() && !self.state.is_unused()).then_some(NOT_RAISED)
     }
 
     /// Returns the stall of this replica's disk if other replicas have applied more meanwhile. Watchers must then

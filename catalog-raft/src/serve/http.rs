@@ -219,10 +219,8 @@ impl Api {
                 Unready::new(STARTING, "not yet a member of a group")
             });
         }
-        if let Err(refusal) = self.reads.check_readable()
-            && !self.reads.state().is_unused()
-        {
-            return Some(refusal.to_string().into());
+        if let Some(why) = self.reads.awaits_raise() {
+            return Some(why.into());
         }
         let deadline =
             Instant::now() + READY_TIMEOUT + (self.metrics.identity.links.to_majority() * 2).min(READY_TIMEOUT * 2 / 3);

@@ -197,6 +197,9 @@ impl Peers {
         if let (Purpose::Watch, Some(why)) = (hello.purpose, self.reads.fault().get()) {
             return Some(why.clone());
         }
+        if let (Purpose::Watch, Some(why)) = (hello.purpose, self.reads.awaits_raise()) {
+            return Some(why.to_owned());
+        }
         if hello.purpose == Purpose::Watch
             && let Some(stall) = self.reads.left_behind()
         {

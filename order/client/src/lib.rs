@@ -1,7 +1,7 @@
 //! The Rust client of the order servers: [`Orders`] sends orders in batches, and retries them with the same ids.
 //!
-//! Everything in this reference keeps working in the next release, unless its changelog has an upgrade step. The crates that it re-exports from are
-//! internal.
+//! Everything in this reference keeps working in the next release, unless its changelog has an upgrade step. The crates
+//! that it re-exports from are internal.
 
 #![warn(missing_docs)]
 
