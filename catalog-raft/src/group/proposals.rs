@@ -149,7 +149,6 @@ impl Proposals {
             other => other,
         })?;
         let level = self.state.level() as u8;
-        commands.iter_mut().for_each(|command| command.action.drop_hints_above(level));
         let blocked = self.blocked.remove_from(&mut commands, &self.state);
         let downgrade = Downgrade::to_level(&mut commands, level);
         let (answers, timing) =

@@ -200,13 +200,10 @@ impl Action {
         }
     }
 
-    /// Clears [`Purchase::positions`] and [`ChannelLine::none_shipped`](super::ChannelLine::none_shipped) if `level`
-    /// lacks them. Stored fingerprints leave them out.
+    /// Clears [`Purchase::positions`] and [`ChannelLine::none_shipped`](super::ChannelLine::none_shipped), which stored
+    /// fingerprints leave out.
     #[doc(hidden)]
-    pub fn drop_hints_above(&mut self, level: u8) {
-        if level >= 10 {
-            return;
-        }
+    pub fn drop_hints(&mut self) {
         if let Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) = self {
             purchase.positions.clear();
         } else if let Self::ReportOrder(report) = self {

@@ -84,7 +84,7 @@ impl Body {
             // Leave out the newer hints, because an attempt that passed through an earlier release has lost them.
             Action::ReportOrder(_) => {
                 let mut action = action.clone();
-                action.drop_hints_above(9);
+                action.drop_hints();
                 Self::new(fingerprint(&("v2", action)), None)
             }
             // A retry across an upgrade must have the fingerprint that the earlier release stored.
