@@ -9,8 +9,7 @@ use super::warehouse::{Allocation, WarehouseStock};
 use crate::{ItemNumber, Line, record};
 
 record! {
-    /// Extra details about a command's outcome, for error messages and warnings. They never affect the outcome, and
-    /// replicas of earlier releases send none.
+    /// Extra details about a command's outcome, for error messages and warnings. They never affect the outcome.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct Notes: Response {}
