@@ -77,9 +77,9 @@ const _: () = { fn f(v: &catalog_client::Version) { match v { catalog_client::Ve
 const _: () = { fn f(v: catalog_client::Version) -> impl Clone + Copy + Eq + Ord + PartialEq + PartialOrd + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::fmt::Display + std::hash::Hash + std::str::FromStr { v } };
 const _: () = { fn f<'de>(v: catalog_client::Version) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::client::CatalogClient) { match v { catalog_client::client::CatalogClient { .. } => { let v = (); let _: () = v; } } } };
+const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: Vec<catalog_client::v2::Command>, a2: tokio::time::Instant) -> Result<catalog_client::v2::Submitted, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::submit_v2(a0, a1, a2)).await } };
 const _: () = { fn f(a0: catalog_client::client::Options) -> catalog_client::client::CatalogClient { catalog_client::client::CatalogClient::new(a0) } };
 const _: () = { fn f(a0: catalog_client::client::Options, a1: catalog_client::net::Transport) -> catalog_client::client::CatalogClient { catalog_client::client::CatalogClient::with_transport(a0, a1) } };
-const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: Vec<catalog_client::v2::Command>, a2: tokio::time::Instant) -> Result<catalog_client::v2::Submitted, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::submit_v2(a0, a1, a2)).await } };
 const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: Option<catalog_client::NodeId>, a2: &catalog_client::v2::ReadScope, a3: catalog_client::protocol::ReadAt, a4: tokio::time::Instant) -> Result<catalog_client::v2::ReadAnswer, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::read_v2(a0, a1, a2, a3, a4)).await } };
 const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: tokio::time::Instant) -> Result<catalog_client::Revision, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::read_index(a0, a1)).await } };
 const _: () = { fn f(v: catalog_client::client::CatalogClient) -> impl Clone + Send + Sync + std::fmt::Debug { v } };
@@ -160,11 +160,14 @@ const _: () = { fn f(a0: &catalog_client::v2::Action) -> bool { catalog_client::
 const _: () = { fn f(a0: &catalog_client::v2::Action) { let _: Option<&std::sync::Arc<str>> = catalog_client::v2::Action::item_sku(a0); } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> usize { catalog_client::v2::Action::line_count(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> usize { catalog_client::v2::Action::answered_lines(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Action) -> Option<catalog_model::Action> { catalog_client::v2::Action::to_stored(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Action) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Action) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Allocation) { match v { catalog_client::v2::Allocation { item_number: a0, location: a1, quantity: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &catalog_client::v2::LocationCode, &u64) = v; } } } };
 const _: () = { fn f(v: catalog_client::v2::Allocation) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Allocation) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Answer) { match v { catalog_client::v2::Answer { version: a0, outcome: a1 } => { let v = (a0, a1); let _: (&catalog_client::Version, &catalog_client::v2::Outcome) = v; } } } };
+const _: () = { fn f(v: catalog_client::v2::Answer) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Answer) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Basket) { match v { catalog_client::v2::Basket { lines: a0, line_of_row: a1, .. } => { let v = (a0, a1); let _: (&Vec<catalog_client::v2::BasketLine>, &Vec<u8>) = v; } } } };
 const _: () = { fn f(a0: Vec<catalog_client::v2::BasketLine>, a1: Vec<u8>) -> catalog_client::v2::Basket { catalog_client::v2::Basket::new(a0, a1) } };
@@ -203,6 +206,11 @@ const _: () = { fn f(a0: catalog_client::v2::BasketFault) -> catalog_client::v2:
 const _: () = { fn f(a0: &catalog_client::v2::BasketRefusal) -> u8 { catalog_client::v2::BasketRefusal::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::BasketRefusal) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::BasketRefusal) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Blocked) { match v { catalog_client::v2::Blocked { .. } => { let v = (); let _: () = v; } } } };
+const _: () = { fn f() -> catalog_client::v2::Blocked { catalog_client::v2::Blocked::new() } };
+const _: () = { fn f(a0: &catalog_client::v2::Blocked) -> u8 { catalog_client::v2::Blocked::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Blocked) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Blocked) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Cancellation) { match v { catalog_client::v2::Cancellation { order: a0, unless_bought: a1, reason: a2, restock_shipped: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::OrderId, &bool, &Option<std::sync::Arc<str>>, &Option<bool>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::OrderId) -> catalog_client::v2::Cancellation { catalog_client::v2::Cancellation::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Cancellation) -> u8 { catalog_client::v2::Cancellation::min_level(a0) } };
@@ -247,6 +255,8 @@ const _: () = { fn f<'de>(v: catalog_client::v2::ChannelReport) -> impl serde::d
 const _: () = { fn f(v: &catalog_client::v2::Command) { match v { catalog_client::v2::Command { id: a0, origin: a1, issued_at: a2, action: a3, by: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::CommandId, &catalog_client::KeyOrigin, &catalog_client::Revision, &catalog_client::v2::Action, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::CommandId, a1: catalog_client::KeyOrigin, a2: catalog_client::Revision, a3: catalog_client::v2::Action) -> catalog_client::v2::Command { catalog_client::v2::Command::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::Command) -> u8 { catalog_client::v2::Command::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Command) -> Option<catalog_model::Command> { catalog_client::v2::Command::to_stored(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Command) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Command) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::CountRow) { match v { catalog_client::v2::CountRow { item_number: a0, on_hand: a1, if_on_hand: a2, sku: a3, location: a4, is_shelf: a5, if_on_shelf: a6, add_quantity: a7, without_committed: a8, promised: a9, arrived: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&catalog_client::ItemNumber, &u64, &Option<u64>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u64>, &Option<i64>, &bool, &bool, &Option<bool>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64) -> catalog_client::v2::CountRow { catalog_client::v2::CountRow::new(a0, a1) } };
@@ -283,7 +293,9 @@ const _: () = { fn f(v: &catalog_client::v2::Data) { match v {
     catalog_client::v2::Data::ErasurePreview { 0: a0 } => { let v = (a0,); let _: (&Box<catalog_client::v2::ErasureSurvey>,) = v; }
     catalog_client::v2::Data::Retention { 0: a0 } => { let v = (a0,); let _: (&Box<catalog_client::v2::RetentionStatus>,) = v; }
     catalog_client::v2::Data::Holders { 0: a0 } => { let v = (a0,); let _: (&Vec<catalog_client::v2::Holder>,) = v; }
+    catalog_client::v2::Data::PastStock { 0: a0 } => { let v = (a0,); let _: (&Box<catalog_client::v2::PastStock>,) = v; }
     _ => {} } } };
+const _: () = { fn f(v: catalog_client::v2::Data) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Data) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::EntryKind) { match v {
     catalog_client::v2::EntryKind::Opening => {}
@@ -410,7 +422,7 @@ const _: () = { fn f(a0: &catalog_client::v2::ItemQuery) -> u8 { catalog_client:
 const _: () = { fn f(a0: &mut catalog_client::v2::ItemQuery, a1: &catalog_client::Item) -> () { catalog_client::v2::ItemQuery::continue_after(a0, a1) } };
 const _: () = { fn f(v: catalog_client::v2::ItemQuery) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ItemQuery) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ItemSales) { match v { catalog_client::v2::ItemSales { item_number: a0, totals: a1, title: a2, sku: a3, options: a4, refunded: a5, corrected: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&catalog_client::ItemNumber, &catalog_client::v2::Totals, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &u128, &i128) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ItemSales) { match v { catalog_client::v2::ItemSales { item_number: a0, totals: a1, title: a2, sku: a3, options: a4, refunded: a5, corrected: a6, discounted: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&catalog_client::ItemNumber, &catalog_client::v2::Totals, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &u128, &i128, &i128) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: catalog_client::v2::Totals) -> catalog_client::v2::ItemSales { catalog_client::v2::ItemSales::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemSales) -> u8 { catalog_client::v2::ItemSales::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemSales) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -430,7 +442,7 @@ const _: () = { fn f(a0: catalog_client::v2::Cursor, a1: u64, a2: catalog_client
 const _: () = { fn f(a0: &catalog_client::v2::JournalEntry) -> u8 { catalog_client::v2::JournalEntry::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalEntry) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::JournalEntry) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::JournalLine) { match v { catalog_client::v2::JournalLine { item_number: a0, quantity: a1, on_hand_change: a2, unit_cost: a3, sku: a4, previous_unit_cost: a5, locations: a6, list_cost: a7, quantities: a8, requires_shipping: a9, committed_change: a10, owed_change: a11, promised_change: a12, line: a13, kit: a14, kit_quantity: a15, refunded: a16, corrected: a17, warning: a18, on_shelf: a19, previous_on_shelf: a20, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15, a16, a17, a18, a19, a20); let _: (&catalog_client::ItemNumber, &u64, &i64, &u64, &Option<std::sync::Arc<str>>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, i64)>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, u64)>, &Option<bool>, &i64, &i64, &i64, &Option<std::sync::Arc<str>>, &Option<catalog_client::ItemNumber>, &u64, &u64, &i64, &Option<catalog_client::v2::WarningKind>, &Option<u64>, &Option<u64>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::JournalLine) { match v { catalog_client::v2::JournalLine { item_number: a0, quantity: a1, on_hand_change: a2, unit_cost: a3, sku: a4, previous_unit_cost: a5, locations: a6, list_cost: a7, quantities: a8, requires_shipping: a9, committed_change: a10, owed_change: a11, promised_change: a12, line: a13, kit: a14, kit_quantity: a15, refunded: a16, corrected: a17, warning: a18, on_shelf: a19, previous_on_shelf: a20, shelves: a21, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15, a16, a17, a18, a19, a20, a21); let _: (&catalog_client::ItemNumber, &u64, &i64, &u64, &Option<std::sync::Arc<str>>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, i64)>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, u64)>, &Option<bool>, &i64, &i64, &i64, &Option<std::sync::Arc<str>>, &Option<catalog_client::ItemNumber>, &u64, &u64, &i64, &Option<catalog_client::v2::WarningKind>, &Option<u64>, &Option<u64>, &Vec<catalog_client::v2::ShelfChange>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64, a2: i64, a3: u64) -> catalog_client::v2::JournalLine { catalog_client::v2::JournalLine::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::JournalLine) -> u8 { catalog_client::v2::JournalLine::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalLine) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -524,6 +536,7 @@ const _: () = { fn f<'de>(v: catalog_client::v2::NewHold) -> impl serde::de::Des
 const _: () = { fn f(v: &catalog_client::v2::NewItem) { match v { catalog_client::v2::NewItem { item_number: a0, title: a1, topic: a2, cost: a3, quantity: a4, per_customer: a5, profile: a6, keep_title: a7, keep_topic: a8, keep_cost: a9, elsewhere: a10, if_unchanged: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&Option<catalog_client::ItemNumber>, &std::sync::Arc<str>, &std::sync::Arc<str>, &u64, &u64, &Option<Option<u64>>, &Option<Box<catalog_client::v2::ProfilePatch>>, &bool, &bool, &bool, &Vec<(catalog_client::v2::LocationCode, u64)>, &Option<Box<catalog_client::v2::ItemValues>>) = v; } } } };
 const _: () = { fn f(a0: Option<catalog_client::ItemNumber>, a1: std::sync::Arc<str>, a2: std::sync::Arc<str>, a3: u64, a4: u64) -> catalog_client::v2::NewItem { catalog_client::v2::NewItem::new(a0, a1, a2, a3, a4) } };
 const _: () = { fn f(a0: &catalog_client::v2::NewItem) -> u8 { catalog_client::v2::NewItem::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::NewItem) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::NewItem) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::NewPart) { match v { catalog_client::v2::NewPart { item_number: a0, quantity: a1, sku: a2, .. } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &u64, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64) -> catalog_client::v2::NewPart { catalog_client::v2::NewPart::new(a0, a1) } };
@@ -542,6 +555,8 @@ const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) { let _: Option<&cat
 const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> u64 { catalog_client::v2::OrderDetails::returned_total(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> u64 { catalog_client::v2::OrderDetails::refunded(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> catalog_client::v2::OrderState { catalog_client::v2::OrderDetails::state(a0) } };
+const _: () = { fn f(a0: catalog_client::v2::OrderDetails) -> catalog_model::FullOrder { catalog_client::v2::OrderDetails::into_stored(a0) } };
+const _: () = { fn f(v: catalog_client::v2::OrderDetails) -> impl Clone + Eq + From<std::sync::Arc<catalog_client::Order>> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::OrderDetails) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::OrderQuery) { match v { catalog_client::v2::OrderQuery { after: a0, limit: a1, newest_first: a2, customer: a3, item: a4, state: a5, from_ms: a6, to_ms: a7, fulfilment: a8, location: a9, reference: a10, id_suffix: a11, shipment_reference: a12, channel: a13, unmatched: a14, ready: a15, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15); let _: (&Option<catalog_client::Version>, &u32, &bool, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<catalog_client::v2::OrderState>, &Option<u64>, &Option<u64>, &Option<catalog_client::v2::Fulfilment>, &Option<catalog_client::v2::LocationCode>, &Option<String>, &Option<u32>, &Option<String>, &Option<std::sync::Arc<str>>, &bool, &Option<bool>) = v; } } } };
 const _: () = { fn f(a0: Option<catalog_client::Version>, a1: u32, a2: bool) -> catalog_client::v2::OrderQuery { catalog_client::v2::OrderQuery::new(a0, a1, a2) } };
@@ -615,9 +630,28 @@ const _: () = { fn f(v: &catalog_client::v2::Outcome) { match v {
     catalog_client::v2::Outcome::Refunded { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::OrderDetails,) = v; }
     catalog_client::v2::Outcome::BasketRefused { 0: a0 } => { let v = (a0,); let _: (&Box<catalog_client::v2::BasketRefusal>,) = v; }
     catalog_client::v2::Outcome::HoldsReleased { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::HoldsReleased,) = v; }
+    catalog_client::v2::Outcome::Blocked { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Blocked,) = v; }
     _ => {} } } };
 const _: () = { fn f(a0: &catalog_client::v2::Outcome) -> bool { catalog_client::v2::Outcome::took_effect(a0) } };
+const _: () = { fn f(a0: catalog_client::v2::Outcome, a1: catalog_model::v2::stored::OrderForm) -> catalog_model::Outcome { catalog_client::v2::Outcome::into_stored(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::Outcome) -> Option<catalog_model::Outcome> { catalog_client::v2::Outcome::to_stored(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Outcome) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Outcome) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::PastShelf) { match v { catalog_client::v2::PastShelf { item_number: a0, location: a1, on_shelf: a2, committed: a3, unit_cost: a4, title: a5, sku: a6, options: a7, untracked: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&catalog_client::ItemNumber, &catalog_client::v2::LocationCode, &u64, &u64, &Option<u64>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &bool) = v; } } } };
+const _: () = { fn f(a0: catalog_client::ItemNumber, a1: catalog_client::v2::LocationCode, a2: u64, a3: u64) -> catalog_client::v2::PastShelf { catalog_client::v2::PastShelf::new(a0, a1, a2, a3) } };
+const _: () = { fn f(a0: &catalog_client::v2::PastShelf) -> u8 { catalog_client::v2::PastShelf::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::PastShelf) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::PastShelf) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::PastStock) { match v { catalog_client::v2::PastStock { shelves: a0, next: a1, percent: a2, currency: a3, is_estimate: a4, is_location_unknown: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&Vec<catalog_client::v2::PastShelf>, &Option<catalog_client::ItemNumber>, &u8, &Option<std::sync::Arc<str>>, &bool, &bool) = v; } } } };
+const _: () = { fn f(a0: Vec<catalog_client::v2::PastShelf>, a1: Option<catalog_client::ItemNumber>, a2: u8) -> catalog_client::v2::PastStock { catalog_client::v2::PastStock::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::PastStock) -> u8 { catalog_client::v2::PastStock::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::PastStock) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::PastStock) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::PastStockQuery) { match v { catalog_client::v2::PastStockQuery { time_ms: a0, after: a1, limit: a2, location: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&u64, &catalog_client::ItemNumber, &u32, &Option<catalog_client::v2::LocationCode>) = v; } } } };
+const _: () = { fn f(a0: u64, a1: catalog_client::ItemNumber, a2: u32) -> catalog_client::v2::PastStockQuery { catalog_client::v2::PastStockQuery::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::PastStockQuery) -> u8 { catalog_client::v2::PastStockQuery::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::PastStockQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::PastStockQuery) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Profile) { match v { catalog_client::v2::Profile { sku: a0, barcode: a1, product: a2, options: a3, source_id: a4, attributes: a5, untracked: a6, off_sale: a7, opens_at_ms: a8, no_shipping: a9, parts: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &bool, &bool, &Option<u64>, &bool, &Box<[catalog_client::Line]>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::Profile { catalog_client::v2::Profile::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::Profile) -> u8 { catalog_client::v2::Profile::min_level(a0) } };
@@ -634,6 +668,7 @@ const _: () = { fn f<'de>(v: catalog_client::v2::ProfilePatch) -> impl serde::de
 const _: () = { fn f(v: &catalog_client::v2::Purchase) { match v { catalog_client::v2::Purchase { lines: a0, buyer: a1, sku_lines: a2, ahead: a3, sourcing: a4, shipped: a5, reference: a6, unit_costs: a7, channel: a8, line_terms: a9, discount: a10, positions: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&Vec<catalog_client::GuardedLine>, &catalog_client::Buyer, &Vec<catalog_client::v2::SkuLine>, &bool, &Option<Box<catalog_client::v2::Sourcing>>, &bool, &Option<std::sync::Arc<str>>, &Vec<Option<u64>>, &Option<std::sync::Arc<str>>, &Vec<catalog_client::v2::LineTerms>, &Option<u64>, &Vec<u8>) = v; } } } };
 const _: () = { fn f(a0: Vec<catalog_client::GuardedLine>, a1: catalog_client::Buyer) -> catalog_client::v2::Purchase { catalog_client::v2::Purchase::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Purchase) -> u8 { catalog_client::v2::Purchase::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Purchase) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Purchase) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::QuantityUpdate) { match v { catalog_client::v2::QuantityUpdate { done_to: a0, by: a1, .. } => { let v = (a0, a1); let _: (&catalog_client::ItemNumber, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: Option<std::sync::Arc<str>>) -> catalog_client::v2::QuantityUpdate { catalog_client::v2::QuantityUpdate::new(a0, a1) } };
@@ -659,10 +694,12 @@ const _: () = { fn f(v: &catalog_client::v2::ReadScope) { match v {
     catalog_client::v2::ReadScope::ErasurePreview { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ErasurePreviewQuery,) = v; }
     catalog_client::v2::ReadScope::Retention => {}
     catalog_client::v2::ReadScope::Holders => {}
+    catalog_client::v2::ReadScope::PastStock { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::PastStockQuery,) = v; }
     _ => {} } } };
 const _: () = { fn f(a0: &catalog_client::v2::ReadScope) -> u8 { catalog_client::v2::ReadScope::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ReadScope) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ReadScope) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Reallocation) { match v { catalog_client::v2::Reallocation { order: a0, to: a1, lines: a2, restock: a3, sku_lines: a4, from: a5, reason: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&catalog_client::OrderId, &catalog_client::v2::LocationCode, &Vec<catalog_client::Line>, &bool, &Vec<catalog_client::v2::SkuLine>, &Option<catalog_client::v2::LocationCode>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Reallocation) { match v { catalog_client::v2::Reallocation { order: a0, to: a1, lines: a2, restock: a3, sku_lines: a4, from: a5, reason: a6, missing: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&catalog_client::OrderId, &catalog_client::v2::LocationCode, &Vec<catalog_client::Line>, &bool, &Vec<catalog_client::v2::SkuLine>, &Option<catalog_client::v2::LocationCode>, &Option<std::sync::Arc<str>>, &Option<bool>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::OrderId, a1: catalog_client::v2::LocationCode, a2: Vec<catalog_client::Line>, a3: bool) -> catalog_client::v2::Reallocation { catalog_client::v2::Reallocation::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::Reallocation) -> u8 { catalog_client::v2::Reallocation::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Reallocation) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -677,7 +714,7 @@ const _: () = { fn f() -> catalog_client::v2::RetentionStatus { catalog_client::
 const _: () = { fn f(a0: &catalog_client::v2::RetentionStatus) -> u8 { catalog_client::v2::RetentionStatus::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::RetentionStatus) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::RetentionStatus) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Return) { match v { catalog_client::v2::Return { order: a0, lines: a1, restock: a2, sku_lines: a3, reason: a4, location: a5, unshipped: a6, if_returned: a7, basket_lines: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &bool, &Vec<catalog_client::v2::SkuLine>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u64>, &Vec<catalog_client::v2::LineReturn>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Return) { match v { catalog_client::v2::Return { order: a0, lines: a1, restock: a2, sku_lines: a3, reason: a4, location: a5, unshipped: a6, if_returned: a7, basket_lines: a8, missing: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &bool, &Vec<catalog_client::v2::SkuLine>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u64>, &Vec<catalog_client::v2::LineReturn>, &Option<bool>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::OrderId, a1: Vec<catalog_client::Line>, a2: bool) -> catalog_client::v2::Return { catalog_client::v2::Return::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::Return) -> u8 { catalog_client::v2::Return::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Return) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -704,7 +741,7 @@ const _: () = { fn f(v: &catalog_client::v2::SaleState) { match v {
     catalog_client::v2::SaleState::Drawing => {} } } };
 const _: () = { fn f(v: catalog_client::v2::SaleState) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::SaleState) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Sales) { match v { catalog_client::v2::Sales { periods: a0, items: a1, more: a2, currency: a3, other_currencies: a4, refunded: a5, corrected: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&Vec<catalog_client::v2::Totals>, &Vec<catalog_client::v2::ItemSales>, &bool, &Option<std::sync::Arc<str>>, &Vec<std::sync::Arc<str>>, &Vec<u128>, &Vec<i128>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Sales) { match v { catalog_client::v2::Sales { periods: a0, items: a1, more: a2, currency: a3, other_currencies: a4, refunded: a5, corrected: a6, discounted: a7, discounts_known: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&Vec<catalog_client::v2::Totals>, &Vec<catalog_client::v2::ItemSales>, &bool, &Option<std::sync::Arc<str>>, &Vec<std::sync::Arc<str>>, &Vec<u128>, &Vec<i128>, &Vec<i128>, &bool) = v; } } } };
 const _: () = { fn f(a0: Vec<catalog_client::v2::Totals>, a1: Vec<catalog_client::v2::ItemSales>, a2: bool) -> catalog_client::v2::Sales { catalog_client::v2::Sales::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::Sales) -> u8 { catalog_client::v2::Sales::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Sales) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -722,6 +759,11 @@ const _: () = { const C: [catalog_client::v2::Sells; 3] = catalog_client::v2::Se
 const _: () = { fn f(a0: catalog_client::v2::Sells) { let _: &'static str = catalog_client::v2::Sells::name(a0); } };
 const _: () = { fn f(v: catalog_client::v2::Sells) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Sells) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ShelfChange) { match v { catalog_client::v2::ShelfChange { location: a0, shelf_change: a1, committed_change: a2, .. } => { let v = (a0, a1, a2); let _: (&catalog_client::v2::LocationCode, &i64, &i64) = v; } } } };
+const _: () = { fn f(a0: catalog_client::v2::LocationCode, a1: i64, a2: i64) -> catalog_client::v2::ShelfChange { catalog_client::v2::ShelfChange::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::ShelfChange) -> u8 { catalog_client::v2::ShelfChange::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ShelfChange) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ShelfChange) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Shipment) { match v { catalog_client::v2::Shipment { order: a0, lines: a1, sku_lines: a2, location: a3, reference: a4, from: a5, if_shipped: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &Vec<catalog_client::v2::SkuLine>, &Option<catalog_client::v2::LocationCode>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &Option<u64>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::OrderId, a1: Vec<catalog_client::Line>) -> catalog_client::v2::Shipment { catalog_client::v2::Shipment::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Shipment) -> u8 { catalog_client::v2::Shipment::min_level(a0) } };
@@ -737,13 +779,13 @@ const _: () = { fn f(a0: u64, a1: Vec<catalog_client::v2::Allocation>) -> catalo
 const _: () = { fn f(a0: &catalog_client::v2::ShipmentRecord) -> u8 { catalog_client::v2::ShipmentRecord::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ShipmentRecord) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ShipmentRecord) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Shipping) { match v { catalog_client::v2::Shipping { shipped: a0, to_ship: a1, references: a2, shipments: a3, presumed_back: a4, waiting_for: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&Vec<catalog_client::Line>, &Vec<catalog_client::v2::Allocation>, &Vec<std::sync::Arc<str>>, &Vec<catalog_client::v2::ShipmentRecord>, &u64, &Vec<catalog_client::v2::Allocation>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Shipping) { match v { catalog_client::v2::Shipping { shipped: a0, to_ship: a1, references: a2, shipments: a3, presumed_back: a4, waiting_for: a5, without_shipping: a6, has_other_units: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&Vec<catalog_client::Line>, &Vec<catalog_client::v2::Allocation>, &Vec<std::sync::Arc<str>>, &Vec<catalog_client::v2::ShipmentRecord>, &u64, &Vec<catalog_client::v2::Allocation>, &Vec<catalog_client::Line>, &bool) = v; } } } };
 const _: () = { fn f(a0: Vec<catalog_client::Line>, a1: Vec<catalog_client::v2::Allocation>) -> catalog_client::v2::Shipping { catalog_client::v2::Shipping::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Shipping) -> u8 { catalog_client::v2::Shipping::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Shipping) -> catalog_client::v2::Fulfilment { catalog_client::v2::Shipping::fulfilment(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Shipping) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Shipping) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Shop) { match v { catalog_client::v2::Shop { name: a0, currency: a1, former_currencies: a2, shipments: a3, locations: a4, locations_since: a5, former_locations: a6, low_stock: a7, strict_stock: a8, foreign_currencies: a9, erase_after_days: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Vec<(catalog_client::Version, std::sync::Arc<str>)>, &bool, &Vec<catalog_client::v2::Location>, &Option<catalog_client::Version>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>, &bool, &Vec<std::sync::Arc<str>>, &Option<u32>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Shop) { match v { catalog_client::v2::Shop { name: a0, currency: a1, former_currencies: a2, shipments: a3, locations: a4, locations_since: a5, former_locations: a6, low_stock: a7, strict_stock: a8, foreign_currencies: a9, erase_after_days: a10, currency_changes_ms: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Vec<(catalog_client::Version, std::sync::Arc<str>)>, &bool, &Vec<catalog_client::v2::Location>, &Option<catalog_client::Version>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>, &bool, &Vec<std::sync::Arc<str>>, &Option<u32>, &Vec<u64>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::Shop { catalog_client::v2::Shop::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::Shop) -> u8 { catalog_client::v2::Shop::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Shop, a1: &str) { let _: Option<&catalog_client::v2::Location> = catalog_client::v2::Shop::location(a0, a1); } };
@@ -868,7 +910,7 @@ const _: () = { fn f(a0: catalog_client::v2::WarehouseFault) -> catalog_client::
 const _: () = { fn f(a0: &catalog_client::v2::WarehouseRefusal) -> u8 { catalog_client::v2::WarehouseRefusal::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::WarehouseRefusal) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::WarehouseRefusal) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::WarehouseStock) { match v { catalog_client::v2::WarehouseStock { committed: a0, set_aside: a1, locations: a2, owed: a3, promised: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Option<u64>, &u64, &Vec<catalog_client::v2::LocationStock>, &u64, &u64) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::WarehouseStock) { match v { catalog_client::v2::WarehouseStock { committed: a0, set_aside: a1, locations: a2, owed: a3, promised: a4, unsold: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&Option<u64>, &u64, &Vec<catalog_client::v2::LocationStock>, &u64, &u64, &Vec<catalog_client::v2::Allocation>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::WarehouseStock { catalog_client::v2::WarehouseStock::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::WarehouseStock) -> u8 { catalog_client::v2::WarehouseStock::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::WarehouseStock) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -881,6 +923,7 @@ const _: () = { fn f(v: &catalog_client::v2::WarningKind) { match v {
     catalog_client::v2::WarningKind::LocationChanged => {}
     catalog_client::v2::WarningKind::ParcelUnclear => {}
     catalog_client::v2::WarningKind::BecameKit => {}
+    catalog_client::v2::WarningKind::PartsChanged => {}
     _ => {} } } };
 const _: () = { fn f(a0: catalog_client::v2::WarningKind) { let _: &'static str = catalog_client::v2::WarningKind::code(a0); } };
 const _: () = { fn f(v: catalog_client::v2::WarningKind) -> impl Clone + Copy + Eq + Ord + PartialEq + PartialOrd + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
