@@ -48,7 +48,7 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
     let layout = |name| value("cluster-config/src", "layout/raw", name);
     let front = |module, name| value(FRONT, module, name);
     let head = |name| value(KIT, "http/parse_errors", name);
-    let lines = model("v1/scalars", "MAX_LINES");
+    let lines = model("stored/scalars", "MAX_LINES");
     let order_batches = value("order/src", "checkout", "IN_FLIGHT") * model("protocol", "MAX_SUBMIT");
     let front_batches = value("order/link/src", "orders", "IN_FLIGHT") * value("order/link/src", "lib", "MAX_BATCH");
     let file = [("api/import", "MAX_FILE"), ("api/import", "UPLOAD_TIMEOUT"), ("file_reader", "MAX_TIME")];
@@ -63,7 +63,7 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
     vec![
         ("items", vec![value(REPLICA, "seed/file", "MAX_ROWS")]),
         ("orders and the journal", vec![]),
-        ("holds", vec![model("v1/scalars", "MAX_HOLDS"), model("v2", "MAX_GRACE_SECONDS") / 86_400]),
+        ("holds", vec![model("stored/scalars", "MAX_HOLDS"), model("v2", "MAX_GRACE_SECONDS") / 86_400]),
         ("shipments", ["MAX_SHIPMENTS", "MAX_SHIPMENT_LINES"].map(|name| model("v2/warehouse", name)).into()),
         ("warnings", vec![model("v2/warnings", "MAX_WARNINGS")]),
         ("[kept lines]", vec![lines]),
@@ -85,7 +85,7 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
         ("a file", file.map(|(module, name)| front(module, name)).collect()),
         ("preview files", vec![front("front", "MAX_FILE_UPLOADS"), front("api/import", "QUEUE_TIMEOUT")]),
         ("`sku`, `barcode`", vec![model("v2/profile", "MAX_IDENTIFIER")]),
-        ("the `title`", vec![model("v1/scalars", "MAX_TITLE")]),
+        ("the `title`", vec![model("stored/scalars", "MAX_TITLE")]),
         ("lines of an order", vec![lines, model("v2/baskets", "MAX_LINE_ID")]),
         ("[rows]", vec![model("v2/baskets", "MAX_ROWS")]),
         (

@@ -177,7 +177,11 @@ async fn each_role_may_ask_only_its_own_and_only_while_its_authority_is_trusted(
         let mut open = connect(&cluster, &valid(&cluster, holder), (holder, None), Purpose::Client).await.unwrap();
         for (body, permitted) in &requests {
             write_frame(&mut open.writer, REQUEST, &encode(&Envelope { id: 1, body })).await.unwrap();
-            let frame = open.reader.next().await.unwrap().unwrap();
+            let mut frame = open.reader.next().await.unwrap().unwrap();
+            // The timing of a write precedes its response.
+            if frame.kind == catalog_net::timing::TIMING {
+                frame = open.reader.next().await.unwrap().unwrap();
+            }
             let answer = decode_response(frame.kind, &frame.payload).unwrap().body;
             let is_refused =
                 matches!(&answer, Response::Refused(Refusal::Invalid(why)) if why.ends_with("nothing else"));

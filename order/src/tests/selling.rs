@@ -84,7 +84,9 @@ async fn orders_are_taken_back_and_cancelled() {
     assert_eq!(problem(shop.post("/v1/orders/ada-1/returns", "{}").await).await, expected(404, "no-such-order"));
 
     let cancelled = shop.post(&format!("{place}/cancel"), "").await.json::<Value>().await.unwrap();
-    assert_eq!((&cancelled["cancelled"], &cancelled["order"]), (&json!(true), &returned));
+    let mut marked = returned;
+    marked["state"] = "cancelled".into();
+    assert_eq!((&cancelled["cancelled"], &cancelled["order"]), (&json!(true), &marked));
     let void = shop.post("/v1/orders/ada-1/cancel", "").await;
     assert_eq!(void.status(), 200);
     assert_eq!(void.json::<Value>().await.unwrap()["order"], Value::Null);

@@ -77,13 +77,10 @@ pub async fn journal(shop: &Shop<'_>, filter: &str) -> Vec<Value> {
 /// Waits for the last opening.
 async fn journal_that_sums_to_stock(shop: &Shop<'_>) -> Vec<Value> {
     let mut on_hand = BTreeMap::new();
-    let mut kits = BTreeSet::new();
     for item in pages(shop, "/v1/items?limit=1000&on_sale=any", "items").await {
         let item_number = number(&item["item_number"]);
         // The units of a kit are those of its parts.
-        if item["parts"].is_array() {
-            kits.insert(item_number);
-        } else {
+        if !item["parts"].is_array() {
             on_hand.insert(item_number, number(&item["quantity"]));
         }
     }
@@ -94,7 +91,8 @@ async fn journal_that_sums_to_stock(shop: &Shop<'_>) -> Vec<Value> {
     let entries = journal(shop, "").await;
     for line in entries.iter().flat_map(|entry| list(&entry["lines"])).filter(|line| line["locations"].is_array()) {
         let item = number(&line["item_number"]);
-        if !kits.contains(&item) {
+        // The entries of a withdrawn item must sum to 0.
+        if on_hand.contains_key(&item) {
             on_hand.insert(item, number(&shop.get(&format!("/v1/items/{item}/stock")).await.json()["on_hand"]));
         }
     }

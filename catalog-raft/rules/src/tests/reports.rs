@@ -246,11 +246,11 @@ fn a_rare_match_is_on_the_first_page() {
 }
 
 #[test]
-fn a_query_needs_level_six_and_an_index_that_has_reached_its_revision() {
+fn old_orders_are_indexed_after_a_raise_and_a_query_waits_for_its_revision() {
     let mut history = History::new(Level::Five, Bounds { tail: 1, batch: 1, ..Bounds::default() });
     (0..4).for_each(|_| history.run(&buys(1, 1, "ada", 1)));
     let sales = ReadScope::Sales(SalesQuery::new(vec![0, SALES_STEP_MS]));
-    assert_eq!((history.read(sales.clone()), history.index()), (Data::UpgradeRequired, false));
+    assert!(!history.index());
     history.upgrade(Level::Six);
     assert!(history.index() && history.index());
     assert_eq!(history.read(sales.clone()), Data::IndexNotReady { percent: 40 });
