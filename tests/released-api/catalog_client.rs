@@ -160,7 +160,6 @@ const _: () = { fn f(a0: &catalog_client::v2::Action) -> bool { catalog_client::
 const _: () = { fn f(a0: &catalog_client::v2::Action) { let _: Option<&std::sync::Arc<str>> = catalog_client::v2::Action::item_sku(a0); } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> usize { catalog_client::v2::Action::line_count(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> usize { catalog_client::v2::Action::answered_lines(a0) } };
-const _: () = { fn f(a0: &catalog_client::v2::Action) -> Option<catalog_model::Action> { catalog_client::v2::Action::to_stored(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Action) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Action) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Allocation) { match v { catalog_client::v2::Allocation { item_number: a0, location: a1, quantity: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &catalog_client::v2::LocationCode, &u64) = v; } } } };
@@ -255,7 +254,6 @@ const _: () = { fn f<'de>(v: catalog_client::v2::ChannelReport) -> impl serde::d
 const _: () = { fn f(v: &catalog_client::v2::Command) { match v { catalog_client::v2::Command { id: a0, origin: a1, issued_at: a2, action: a3, by: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::CommandId, &catalog_client::KeyOrigin, &catalog_client::Revision, &catalog_client::v2::Action, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::CommandId, a1: catalog_client::KeyOrigin, a2: catalog_client::Revision, a3: catalog_client::v2::Action) -> catalog_client::v2::Command { catalog_client::v2::Command::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::Command) -> u8 { catalog_client::v2::Command::min_level(a0) } };
-const _: () = { fn f(a0: &catalog_client::v2::Command) -> Option<catalog_model::Command> { catalog_client::v2::Command::to_stored(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Command) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Command) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::CountRow) { match v { catalog_client::v2::CountRow { item_number: a0, on_hand: a1, if_on_hand: a2, sku: a3, location: a4, is_shelf: a5, if_on_shelf: a6, add_quantity: a7, without_committed: a8, promised: a9, arrived: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&catalog_client::ItemNumber, &u64, &Option<u64>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u64>, &Option<i64>, &bool, &bool, &Option<bool>) = v; } } } };
@@ -555,7 +553,6 @@ const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) { let _: Option<&cat
 const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> u64 { catalog_client::v2::OrderDetails::returned_total(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> u64 { catalog_client::v2::OrderDetails::refunded(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> catalog_client::v2::OrderState { catalog_client::v2::OrderDetails::state(a0) } };
-const _: () = { fn f(a0: catalog_client::v2::OrderDetails) -> catalog_model::FullOrder { catalog_client::v2::OrderDetails::into_stored(a0) } };
 const _: () = { fn f(v: catalog_client::v2::OrderDetails) -> impl Clone + Eq + From<std::sync::Arc<catalog_client::Order>> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::OrderDetails) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::OrderQuery) { match v { catalog_client::v2::OrderQuery { after: a0, limit: a1, newest_first: a2, customer: a3, item: a4, state: a5, from_ms: a6, to_ms: a7, fulfilment: a8, location: a9, reference: a10, id_suffix: a11, shipment_reference: a12, channel: a13, unmatched: a14, ready: a15, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15); let _: (&Option<catalog_client::Version>, &u32, &bool, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<catalog_client::v2::OrderState>, &Option<u64>, &Option<u64>, &Option<catalog_client::v2::Fulfilment>, &Option<catalog_client::v2::LocationCode>, &Option<String>, &Option<u32>, &Option<String>, &Option<std::sync::Arc<str>>, &bool, &Option<bool>) = v; } } } };
@@ -633,8 +630,6 @@ const _: () = { fn f(v: &catalog_client::v2::Outcome) { match v {
     catalog_client::v2::Outcome::Blocked { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Blocked,) = v; }
     _ => {} } } };
 const _: () = { fn f(a0: &catalog_client::v2::Outcome) -> bool { catalog_client::v2::Outcome::took_effect(a0) } };
-const _: () = { fn f(a0: catalog_client::v2::Outcome, a1: catalog_model::v2::stored::OrderForm) -> catalog_model::Outcome { catalog_client::v2::Outcome::into_stored(a0, a1) } };
-const _: () = { fn f(a0: &catalog_client::v2::Outcome) -> Option<catalog_model::Outcome> { catalog_client::v2::Outcome::to_stored(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Outcome) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Outcome) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::PastShelf) { match v { catalog_client::v2::PastShelf { item_number: a0, location: a1, on_shelf: a2, committed: a3, unit_cost: a4, title: a5, sku: a6, options: a7, untracked: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&catalog_client::ItemNumber, &catalog_client::v2::LocationCode, &u64, &u64, &Option<u64>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &bool) = v; } } } };

@@ -29,6 +29,7 @@ PUBLIC_PATHS = [
     (r"^(bytes|cluster_tls|serde_json)(::\w+)*(::\w+)$", r"\1\3"),
     (r"^(tokio::(?:io|time|sync::mpsc|net::tcp))(::\w+)*(::\w+)$", r"\1\3"),
     (r"^tokio::net::tcp::Tcp", "tokio::net::Tcp"),
+    (r"^http_api::backend::Decided$", "Result<order_client::v2::Placed, order_client::NotPlaced>"),
 ]
 # Programs cannot name these traits, or hardly depend on them.
 IGNORED_TRAITS = re.compile("Drop|Freeze|StructuralPartialEq|TrivialClone|(Unsafe)?Unpin|(Ref)?UnwindSafe")

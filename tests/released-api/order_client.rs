@@ -17,6 +17,6 @@ const _: () = { fn f(v: &order_client::Server) { match v { order_client::Server 
 const _: () = { fn f(v: order_client::Server) -> impl Clone + Eq + PartialEq + Send + Sync + std::fmt::Debug { v } };
 const _: () = { fn f(v: &order_client::v2::Placed) { match v { order_client::v2::Placed { leader: a0, answer: a1 } => { let v = (a0, a1); let _: (&catalog_client::NodeId, &catalog_client::v2::Answer) = v; } } } };
 const _: () = { fn f(a0: &order_client::v2::Placed) -> bool { order_client::v2::Placed::is_untimely(a0) } };
-const _: () = { fn f(a0: order_client::v2::Placed) -> http_api::backend::Decided { order_client::v2::Placed::after_reset(a0) } };
+const _: () = { fn f(a0: order_client::v2::Placed) -> Result<order_client::v2::Placed, order_client::NotPlaced> { order_client::v2::Placed::after_reset(a0) } };
 const _: () = { fn f(v: order_client::v2::Placed) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: order_client::v2::Placed) -> impl serde::de::Deserialize<'de> { v } };

@@ -65,6 +65,7 @@ impl From<stored::Action> for Action {
 
 impl Command {
     /// Converts the command to its stored encoding. Returns `None` if the command needs feature level 6 or higher.
+    #[doc(hidden)]
     pub fn to_stored(&self) -> Option<stored::Command> {
         Some(stored::Command {
             id: self.id,
@@ -77,6 +78,7 @@ impl Command {
 
 impl Action {
     /// Converts the action to its stored encoding. Returns `None` if the action needs feature level 6 or higher.
+    #[doc(hidden)]
     pub fn to_stored(&self) -> Option<stored::Action> {
         if self.min_level() >= FIRST_LEVEL {
             return None;

@@ -30,6 +30,7 @@ impl From<FullOrder> for OrderDetails {
 
 impl OrderDetails {
     /// Converts the order to its stored encoding, dropping the details that the encoding lacks.
+    #[doc(hidden)]
     pub fn into_stored(self) -> FullOrder {
         FullOrder { order: Arc::unwrap_or_clone(self.order), buyer: self.buyer, returned: self.returned }
     }
@@ -75,6 +76,7 @@ impl From<Stored> for Outcome {
 
 impl Outcome {
     /// Converts the outcome to its stored encoding, which the compatible routes also use.
+    #[doc(hidden)]
     pub fn into_stored(self, form: OrderForm) -> stored::Outcome {
         convert!(self, Outcome => Stored,
             Self::Added(details) => Stored::Added(details.item),
@@ -118,6 +120,7 @@ impl Outcome {
     }
 
     /// Converts the outcome to its stored encoding. Returns `None` if the conversion would lose information.
+    #[doc(hidden)]
     pub fn to_stored(&self) -> Option<stored::Outcome> {
         Some(self.clone().into_stored(OrderForm::Full)).filter(|stored| Self::from(stored.clone()) == *self)
     }
