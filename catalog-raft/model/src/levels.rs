@@ -26,17 +26,6 @@ pub fn too_old(peer: &str, level: Option<u8>) -> String {
 ///
 /// The constant stops compiling once [`OLDEST_LIVE_LEVEL`] reaches its level, so the compiler names each branch that
 /// only old programs would need.
-///
-/// ```
-/// # use catalog_model::levels::{Gate, NEWEST_LEVEL, OLDEST_LIVE_LEVEL};
-/// const NEW_FRAME: Gate = Gate::since(NEWEST_LEVEL);
-/// assert!(NEW_FRAME.is_open_at(NEWEST_LEVEL) && !NEW_FRAME.is_open_at(OLDEST_LIVE_LEVEL));
-/// ```
-///
-/// ```compile_fail
-/// # use catalog_model::levels::{Gate, OLDEST_LIVE_LEVEL};
-/// const EXPIRED: Gate = Gate::since(OLDEST_LIVE_LEVEL);
-/// ```
 #[derive(Debug, Clone, Copy)]
 pub struct Gate(u8);
 
@@ -54,5 +43,22 @@ impl Gate {
     /// Whether a store or a peer of feature level `level` has what this gate stands for.
     pub const fn is_open_at(self, level: u8) -> bool {
         level >= self.0
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_gate_tells_the_two_live_levels_apart() {
+        let gate = Gate::since(NEWEST_LEVEL);
+        assert_eq!([OLDEST_LIVE_LEVEL, NEWEST_LEVEL].map(|level| gate.is_open_at(level)), [false, true]);
+    }
+
+    #[test]
+    #[should_panic(expected = "delete the gate and its old branch")]
+    fn a_gate_expires_when_the_floor_reaches_it() {
+        Gate::since(OLDEST_LIVE_LEVEL);
     }
 }
