@@ -6,9 +6,9 @@
 mod encoding;
 mod journal;
 mod keys;
-mod legacy;
 mod meta;
 mod retention;
+mod stored_meta;
 mod table;
 mod values;
 mod waiting;
@@ -22,9 +22,9 @@ pub use keys::{
     customer_key, id_key, item_key, read_id_key, read_item_key, read_revision_key, read_version_key, revision_key,
     version_key,
 };
-pub use legacy::{Meta4, Meta5, MetaBefore};
 pub use meta::{Clock, Hashes, IdempotencyKeys, Meta, meta_value, read_meta};
 pub use retention::{Retention, Stage};
+pub use stored_meta::{Meta4, Meta5, MetaBefore};
 pub use table::{Access, HashPart, Load, Table, TableSpec};
 pub use values::{
     CustomerLimit, DedupRecord, IdempotencyKeyRecords, OrderExtras, OrderSource, Remembered, Row, StoredHold,

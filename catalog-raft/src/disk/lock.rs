@@ -34,7 +34,8 @@ const PAUSE: Duration = Duration::from_millis(50);
 pub(super) struct Lock(File);
 
 impl Lock {
-    /// Locks the data folder `dir`. Also fails if an older release, which does not take this lock, has `database` open.
+    /// Locks the data folder `dir`. Also fails if a process without this lock has `database` open, such as an old
+    /// replica that was not stopped for its upgrade: the repair of the manifest would damage its data.
     pub(super) fn take(dir: &Path, database: &Path) -> Result<Self, OpenError> {
         let path = dir.join(FILE);
         let file =

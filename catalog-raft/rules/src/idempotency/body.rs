@@ -81,7 +81,7 @@ impl Body {
                 change.position.take_if(|_| change.is_from_now);
                 Self::new(fingerprint(&("webhook", change)), None)
             }
-            // Leave out the newer hints, because an attempt that passed through an earlier release has lost them.
+            // Leave out the hints, as the stored fingerprints do.
             Action::ReportOrder(_) => {
                 let mut action = action.clone();
                 action.drop_hints();
@@ -89,7 +89,7 @@ impl Body {
             }
             // A retry across an upgrade must have the fingerprint that the earlier release stored.
             other => match other.to_stored() {
-                Some(legacy) => Self::new(fingerprint(&(false, legacy)), None),
+                Some(stored) => Self::new(fingerprint(&(false, stored)), None),
                 None => Self::new(fingerprint(&("v2", other)), None),
             },
         }

@@ -65,13 +65,13 @@ pub enum Remembered {
     /// An order was placed. This variant is never written to disk: a restart derives the record from the order in the
     /// ledger.
     Placed,
-    /// Any other outcome that the legacy `Outcome` type can express.
+    /// Any other outcome that the first stored encoding of outcomes can express.
     Other(Box<Outcome>),
     /// A hold was created or extended. A duplicate of the command gets the hold's current state.
     Held,
     /// Units of an order were returned or shipped. A duplicate of the command gets the order's current state.
     Returned,
-    /// An outcome that the legacy `Outcome` type cannot express. Used from feature level 6.
+    /// An outcome that the first stored encoding of outcomes cannot express. Used from feature level 6.
     Extended(Box<v2::Outcome>),
     /// Like `Returned`, with the notes of the first answer. Used from feature level 10; earlier levels stored the whole
     /// order, where erasure could not reach it.
@@ -79,7 +79,7 @@ pub enum Remembered {
 }
 
 impl From<&v2::Outcome> for Remembered {
-    /// Stores the outcome in full, in the legacy encoding if that can express it.
+    /// Stores the outcome in full, in the first encoding if that can express it.
     fn from(outcome: &v2::Outcome) -> Self {
         outcome.to_stored().map_or_else(|| Self::Extended(Box::new(outcome.clone())), |old| Self::Other(Box::new(old)))
     }
