@@ -217,7 +217,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 // An entry that raises the feature level begins a batch, so that the state before it can be kept.
                 let length = 1 + later.iter().take_while(|entry| self.rise_in(entry).is_none()).count();
                 if let Some(level) = self.rise_in(first).filter(|_| self.keeps_way_back) {
-                    way_back::keep(&self.state, level).await;
+                    way_back::keep(&self.state, &self.folder, level).await;
                 }
                 let rest = entries.split_off(length);
                 self.apply_and_write(std::mem::replace(&mut entries, rest)).await?;

@@ -13,7 +13,7 @@ use std::{
 
 use catalog_rules::Level;
 
-use super::{SNAPSHOTS, State, build::write_rows, snapshot::SnapshotWriter};
+use super::{State, build::write_rows, snapshot::SnapshotWriter};
 use crate::{
     disk::{files_with_extension, removal},
     threads,
@@ -27,7 +27,7 @@ const EXTENSION: &str = "backup";
 /// because no client waits for it, and a start after a crash then writes the file again.
 ///
 /// A failure is only logged, because the entry is committed and every replica must apply it.
-pub(super) async fn keep(state: &State, level: Level) {
+pub(super) async fn keep(state: &State, snapshots: &Path, level: Level) {
     if state.is_unused() {
         return;
     }
@@ -39,8 +39,10 @@ pub(super) async fn keep(state: &State, level: Level) {
     let db = state.db().clone();
     let items = state.read_lock().view();
     let target = path.clone();
+    // An unfinished file lies among the snapshots, because a start removes such files there.
+    let snapshots = snapshots.to_owned();
     let write = move |frozen: &dyn Fn()| {
-        let written = write_rows(&db, items, &db.dir().join(SNAPSHOTS), frozen);
+        let written = write_rows(&db, items, &snapshots, frozen);
         report(&target, written.and_then(|(_, writer)| replace_earlier(writer, db.dir(), &target)));
     };
     tracing::info!("the group rises to level {}: writing {}", level as u8, path.display());
