@@ -92,8 +92,8 @@ async fn journal_that_sums_to_stock(shop: &Shop<'_>) -> Vec<Value> {
     for line in entries.iter().flat_map(|entry| list(&entry["lines"])).filter(|line| line["locations"].is_array()) {
         let item = number(&line["item_number"]);
         // The entries of a withdrawn item must sum to 0.
-        if on_hand.contains_key(&item) {
-            on_hand.insert(item, number(&shop.get(&format!("/v1/items/{item}/stock")).await.json()["on_hand"]));
+        if let Some(units) = on_hand.get_mut(&item) {
+            *units = number(&shop.get(&format!("/v1/items/{item}/stock")).await.json()["on_hand"]);
         }
     }
     eventually("the journal sums to the units on hand", || async {
