@@ -149,7 +149,7 @@ impl Reads {
         (self.newest_known() > self.state.applied()).then_some(stall)
     }
 
-    /// Like [`Reads::check_readable`], but also refuses until the initial items are known to be loaded.
+    /// Refuses if this replica cannot be read, or the initial items are not yet known to be loaded.
     pub fn check_loaded(&self) -> Result<(), Refusal> {
         self.check_readable()?;
         if self.is_loaded.load(Ordering::Relaxed) {
