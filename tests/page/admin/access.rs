@@ -94,7 +94,7 @@ async fn it_says_what_it_waits_for_and_recovers_by_itself() {
     admin.script("window.fetch = realFetch").await;
     admin.sees(VIEW, "No sales in this period.").await;
 
-    admin.visit("items/1", "Opening balance").await;
+    admin.visit("items/1", "Item added").await;
     admin.cluster.kill("frontend-1").await;
     admin.sees(VIEW, "cannot be reached. What you see may be out of date.").await;
     admin.cluster.restart("frontend-1").await;
