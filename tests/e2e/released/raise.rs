@@ -114,8 +114,8 @@ fn unpack(cluster: &TestCluster, release: Release) {
     cluster.catalogs().iter().for_each(|node| forget_other_replicas(&cluster.data(node)));
 }
 
-/// No replica has applied the last 20 entries, and the third lacks the last 150. Those entries have the holds, returns
-/// and counts whose rules differ between levels. Returns `None` if the test has run in another process instead.
+/// No replica has applied the last 20 entries, and the third lacks the last 150. Returns `None` if the test has run in
+/// another process instead.
 async fn prepare_unequal_tails(release: Release) -> Option<TestCluster> {
     let cluster = prepare_layout_4("").await?;
     unpack(&cluster, release);

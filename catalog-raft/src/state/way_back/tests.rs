@@ -1,3 +1,5 @@
+//! Checks that the backup from before a rise of the level has exactly the entries before that rise.
+
 use std::{fs, path::Path, time::Duration};
 
 use catalog_model::{
@@ -44,8 +46,10 @@ fn contents(path: &Path) -> (u64, Level, u128) {
 
 #[tokio::test]
 async fn the_file_has_all_entries_before_the_rise_although_no_snapshot_was_taken() {
-    let (dir, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let (live, newest) = (Level::OLDEST_LIVE, Level::NEWEST);
+    let dir = tempfile::tempdir().unwrap();
+    let other = tempfile::tempdir().unwrap();
+    let live = Level::OLDEST_LIVE;
+    let newest = Level::NEWEST;
     let mut without_rise = open(other.path());
     apply(&mut without_rise, &[live; 3]).await;
     assert!(backups(other.path()).is_empty(), "a new store has nothing to go back to");

@@ -47,7 +47,8 @@ fn facts(order: &Value) -> [&Value; 4] {
 async fn servers_that_are_killed_under_load_start_with_the_new_programs_and_have_every_order() {
     let Some(old) = binaries_of_1_2_0() else { return };
     let cluster = &start_release(&old, LEVEL_OF_1_2_0, "upgrade-at-once", Options::new()).await;
-    let (shop, acknowledged) = (&Shop::new(cluster), RefCell::default());
+    let shop = &Shop::new(cluster);
+    let acknowledged = RefCell::default();
     let customers = join_all((0..CUSTOMERS).map(|customer| order_until_killed(shop, customer, &acknowledged)));
     let kill = async {
         eventually("enough orders are acknowledged", || async {
