@@ -90,6 +90,9 @@ export class Notices {
         return [say(problem.cancelled ? "the hold was cancelled" : problem.released ? "the shop has released the hold" : "the shop no longer has the hold")];
       case "/problems/cancelled":
         return [say("it was cancelled")];
+      case "/problems/cancellation-unclear":
+      case "/problems/counted-since":
+        return [h("p", {}, "The order had been placed already, and stands. To take it back, please contact the shop.")];
       case "/problems/upgrade-required":
         return [say("the shop is being upgraded. Try again later")];
       case "/problems/request-blocked":

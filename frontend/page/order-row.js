@@ -7,6 +7,9 @@ import { goods, money, noun } from "./settings.js";
 import { keptOf, priceText, soldLines } from "./sold.js";
 import { lineTitle } from "./variants.js";
 
+/** The refusals that only the shop's staff can answer, because they ask where the goods are. */
+const FOR_STAFF = ["cancellation-unclear", "return-unclear", "counted-since"].map((code) => `/problems/${code}`);
+
 const day = new Intl.DateTimeFormat("en", { dateStyle: "medium", timeStyle: "medium", hour12: false });
 
 /** Orders of today have no date. */
@@ -157,6 +160,9 @@ export class OrderRow {
       setText(this.status, done);
     } else {
       await this.#look();
+      if (FOR_STAFF.includes(data?.type)) {
+        return setText(this.status, "Nothing was returned: the shop must check the goods first. Please contact it.");
+      }
       const isGone = data?.type === "/problems/not-bought" || data?.type === "/problems/key-reused";
       setText(this.status, isGone ? "Nothing was returned: somebody has returned books of this order meanwhile." : `Nothing was returned: ${data?.detail ?? `the shop answered ${status}`}.`);
     }

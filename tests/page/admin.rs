@@ -17,6 +17,7 @@ mod orders;
 mod packing;
 mod product_form;
 mod products;
+mod questions;
 mod reports;
 mod retention;
 mod scan;
@@ -186,8 +187,12 @@ impl Admin {
     /// Submits the form, which must succeed.
     async fn save(&self) {
         self.submit().await;
+        self.form_closes().await;
+    }
+
+    async fn form_closes(&self) {
         eventually("the form closes", || async {
-            let form = self.value("document.querySelector('#admin-dialog')?.innerText").await;
+            let form = self.value("document.querySelector('dialog.admin')?.innerText").await;
             if form.is_null() { Ok(()) } else { Err(form.to_string()) }
         })
         .await;

@@ -90,7 +90,7 @@ async fn a_real_shop_sells_variants_for_money() {
     // Browsers give the Iraqi dinar no decimals, and ISO 4217 three.
     patch(&cluster, "items/4", json!({"cost": 9_007_199_254_740_991_u64})).await;
     for (currency, price) in [("JPY", "¥9,007,199,254,740,991"), ("IQD", "9,007,199,254,740.991")] {
-        patch(&cluster, "shop", json!({"currency": currency})).await;
+        patch(&cluster, "shop", json!({"currency": currency, "keep_prices": true})).await;
         open(&browser, &cluster).await;
         browser.until_text(".row[data-number='4']", price).await;
     }

@@ -31,6 +31,7 @@ const RESTORE_JUMP = 1e9;
 const REASONS = {
   "edit-conflict": "Somebody has changed it in the meantime.",
   "no-such-item": "It has been withdrawn.",
+  "price-needed": "It has no price. Set one first.",
   unconfirmed: "Its change was never confirmed, and is too old to repeat safely. Check it.",
 };
 

@@ -3,6 +3,7 @@
 import { byId, h, many, setAttr, setText } from "../dom.js";
 import { Invalid } from "./fields.js";
 import { isolateQuoted } from "./format.js";
+import { closeQuestion } from "./questions/dialog.js";
 import { Problem } from "./requests.js";
 import { reportUnused, takeScans } from "./scan/routing.js";
 import { actions, button, toast } from "./widgets.js";
@@ -14,6 +15,7 @@ import { Unconfirmed, send } from "./writes.js";
 let current = null;
 
 export function closeDialog() {
+  closeQuestion();
   current?.close();
   current?.remove();
 }
@@ -105,7 +107,7 @@ export function openForm({ title, intro, preview, fields = [], submit, dismiss =
       dialog.close();
     } catch (error) {
       if (!(error instanceof Invalid || error instanceof Problem || error instanceof Unconfirmed)) throw error;
-      if (error instanceof Problem) open = null;
+      if (!(error instanceof Unconfirmed)) open = null;
       setText(alert, isolateQuoted((error instanceof Problem && (await explain?.(error))) || error.message));
       if (!dialog.open) toast(`${title}: ${error.message}`);
     } finally {

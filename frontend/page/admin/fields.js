@@ -99,9 +99,10 @@ export const percentField = (name, label, hint) => field(name, label, { hint, re
 export const reasonField = (example) =>
   textField("reason", "Reason", "", { maxlength: 255, hint: `Optional, such as “${example}”. It stays in the history, so leave out customers’ names.` });
 
-/** @type {(name: string, label: string, checked: boolean, hint?: string) => Field} */
-export const checkField = (name, label, checked, hint) =>
-  field(name, label, { type: "checkbox", checked, hint }, (_, input) => input.checked, (value) => (value ? "on" : "off"));
+/** @type {(name: string, label: string, checked: boolean, hint?: string, id?: string) => Field} */
+export const checkField = (name, label, checked, hint, id) =>
+  field(name, label, { type: "checkbox", checked, hint, id },
+    (_, input) => input.checked, (value) => (value ? "on" : "off"));
 
 /**
  * Creates the checkbox that accepts a stock shortage. The checkbox is hidden until `ask` is called, after the store has

@@ -5,7 +5,7 @@ import { openForm } from "./dialogs.js";
 import { MAX_BYTES, checkField, futureTimeField, invalid, pairsField, priceField, textField, unitsField } from "./fields.js";
 import { ITEM_FIELDS } from "./item-fields.js";
 import { getItems } from "./item-search.js";
-import { checkNoTwin } from "./product-form/changes.js";
+import { checkNoTwin, priceDoubts } from "./product-form/changes.js";
 import { retitled } from "./product-form/naming.js";
 import { attributeChanges, attributesField, codeFields, groupField, pick, switchFields } from "./product-form/shared-fields.js";
 import { get, getLatestStock } from "./requests.js";
@@ -17,7 +17,6 @@ import { topicField } from "./topics.js";
 /** The defaults of an item's boolean fields, which responses omit when they are true. */
 const DEFAULTS = Object.fromEntries(ITEM_FIELDS.filter(({ isSwitch }) => isSwitch).map(({ name }) => [name, true]));
 const MAX_COMPARED = 10_000;
-export const NO_PRICE = "Not saved yet: this item has no price, so anybody could buy it for nothing. Give it a price, or save again if it is free.";
 
 /**
  * The latest state of an item, with its stock.
@@ -46,7 +45,6 @@ function openEditor(item, form, review = undefined) {
   /** @type {Record<string, any>} The values that the user has been shown. */
   const seen = { ...item };
   const edited = () => form.fields.filter((field) => field.isChanged());
-  let isWarned = false;
   /** @type {Record<string, any>} */
   let body = {};
   const request = async () => {
@@ -56,7 +54,8 @@ function openEditor(item, form, review = undefined) {
       body.attributes = attributeChanges(item.attributes ?? {}, body.attributes ?? {});
       body.if_unchanged.attributes = pick(seen.attributes ?? {}, Object.keys(body.attributes));
     }
-    return { method: "PATCH", path: `/v1/items/${item.item_number}`, body, done: `Saved “${body.title ?? item.title}”.` };
+    const done = `Saved “${body.title ?? item.title}”.`;
+    return { method: "PATCH", path: `/v1/items/${item.item_number}`, body, done, doubts: priceDoubts(item, body) };
   };
   openForm({
     ...form,
@@ -64,10 +63,6 @@ function openEditor(item, form, review = undefined) {
     write: () => {
       if (edited().length === 0) return null;
       body = Object.fromEntries(edited().map(({ name, read }) => [name, read()]));
-      if (body.on_sale && (body.cost ?? item.cost) === 0 && !isWarned) {
-        isWarned = true;
-        invalid(NO_PRICE);
-      }
       return request();
     },
     explain: async ({ code }) => {

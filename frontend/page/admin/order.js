@@ -7,7 +7,7 @@ import { channelFacts, reportedLines } from "./channel-order.js";
 import { outcomeNotice } from "./counter/outcome.js";
 import { returnItems } from "./counter/return-form.js";
 import { openForm } from "./dialogs.js";
-import { choiceField, reasonField, valuesOf } from "./fields.js";
+import { reasonField, valuesOf } from "./fields.js";
 import { Filters } from "./lists.js";
 import { Panel, patch } from "./live.js";
 import { loadLocations } from "./locations.js";
@@ -36,20 +36,19 @@ const summary = (units, amount, { currency }) => `${many(units, "unit")} worth $
 function cancelOrder(order) {
   const reason = reasonField("ordered twice");
   const out = order.fulfilment ? unitsIn(goodsOf(order, order.lines)) - unitsIn(goodsOf(order, order.returned)) - unitsIn(order.to_ship) : 0;
-  const shipped = choiceField("restock_shipped", `The ${many(out, "shipped unit")}`, [["no", "Not back"], ["yes", "Back on the shelf"]], "Say whether the shipped units are back.");
+  const check = () => checkUnchanged(order, REFUNDS, RETURNS, SHIPMENTS);
   openForm({
     title: `Cancel order ${orderName(order)}?`,
     intro: `This ${out ? "cancels" : "puts"} ${summary(unitsKept(order), netOf(order), order)}${out ? "" : " back into stock"}, and cannot be undone. Refund the money with your payment provider.`,
-    fields: out ? [shipped, reason] : [reason],
+    fields: [reason],
     submit: "Cancel order",
     dismiss: "Keep order",
     isDestructive: true,
     write: () => {
-      const body = { ...valuesOf([reason]), ...(out && { restock_shipped: shipped.read() === "yes" }) };
-      const write = { method: "POST", path: `/v1/orders/${order.id}/cancel`, body, done: `Cancelled order ${orderName(order)}.` };
-      return checkUnchanged(order, REFUNDS, RETURNS, SHIPMENTS).then(() => write);
+      const request = { method: "POST", path: `/v1/orders/${order.id}/cancel`, body: valuesOf([reason]) };
+      const doubts = out ? [{ code: "cancellation-unclear", facts: { shipped: out } }] : [];
+      return check().then(() => ({ ...request, done: `Cancelled order ${orderName(order)}.`, doubts, check }));
     },
-    explain: ({ code }) => (code === "cancellation-unclear" ? "Not saved: units were shipped in the meantime. Close this form and check the order." : undefined),
     onDone: (/** @type {import("./page-types.js").Alerts} */ after) => {
       const wasShipped = !out && after.warnings?.some(({ code }) => code === "cancellation-unclear");
       const but = wasShipped ? ", but units were shipped in the meantime, and count as back in stock. Count them" : "";

@@ -39,6 +39,8 @@ export class Problem extends Error {
     super();
     this.status = answer?.status ?? 0;
     this.facts = answer?.data ?? {};
+    /** @type {Record<string, any> | undefined} The body of a refused write, with the user's answers. */
+    this.sent = undefined;
     this.code = String(this.facts.type ?? "").replace("/problems/", "");
     this.isTransient = [0, 408, 429].includes(this.status) || this.status >= 500;
     this.message = MESSAGES[this.code]?.(this.facts) ?? this.#describe();

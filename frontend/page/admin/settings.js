@@ -1,11 +1,10 @@
 //! The settings page: the shop's name, currency, low-stock threshold, and whether it records shipments.
 
-import { count, h, many } from "../dom.js";
-import { currency, imageOrigins, loadSettings, lowStock } from "../settings.js";
+import { h, many } from "../dom.js";
+import { imageOrigins, loadSettings, lowStock } from "../settings.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
 import { MAX_BYTES, checkField, invalid, textField, unitsField } from "./fields.js";
-import { decimal } from "./format.js";
 import { Panel } from "./live.js";
 import { locationsCard } from "./location-settings.js";
 import { Problem, get } from "./requests.js";
@@ -26,9 +25,6 @@ function currencyField(value) {
   return { ...field, read };
 }
 
-/** @type {(cost: number, code?: string | null) => string} */
-const amount = (cost, code) => (code ? `${decimal(cost, currency(code).decimals)} ${code}` : count(cost));
-
 /**
  * @param {() => void} [onDone]
  * @param {string} [suggested] a currency to fill in
@@ -41,33 +37,27 @@ export async function editSettings(onDone, suggested) {
     if (!(error instanceof Problem)) throw error;
     return toast(error.message);
   }
-  /** @type {[Record<string, any>, import("./types.js").Item | undefined]} */
-  const [before, item] = [{ shipments: false, strict_stock: false, ...shop, low_stock: shop.low_stock ?? lowStock() }, example];
+  /** @type {Record<string, any>} */
+  const before = { shipments: false, ...shop, low_stock: shop.low_stock ?? lowStock() };
+  /** @type {{example?: import("./types.js").Item, old?: string}} */
+  const prices = { example, old: before.currency };
   const shipments = checkField("shipments", "Record shipments", before.shipments, "Sold units stay on the shelf until you ship them.");
-  const strict = checkField("strict_stock", "Never guess for connected programs", before.strict_stock,
-    "A program must then say, for example, whether a cancelled order’s goods are back on the shelf, so that no unit is sold twice.");
-  shipments.element.addEventListener("change", () => strict.element.querySelectorAll("input").forEach((box) => (box.checked = shipments.read())));
   const fields = [
     textField("name", "Name", before.name, { maxBytes: MAX_BYTES.identifier }),
     currencyField(suggested ?? before.currency),
     unitsField("low_stock", "Low stock", { value: before.low_stock, hint: "An item is low at this many available units. If you sell unique pieces, enter 0." }),
     shipments,
-    strict,
   ];
-  /** @type {string | null | undefined} */
-  let confirmed;
   openForm({
     title: "Settings",
     fields,
     submit: "Save",
     write: () => {
       const body = Object.fromEntries(fields.map(({ name, read }) => [name, read()]).filter(([name, value]) => value !== (before[name] ?? null)));
-      if (item && "currency" in body && confirmed !== body.currency) {
-        confirmed = body.currency;
-        const orders = before.currency ? `Earlier orders stay in ${before.currency}.` : "Earlier orders get the currency too.";
-        invalid(`Not saved yet: no price is converted. “${item.title}” costs ${amount(item.cost, before.currency)} now, and would cost ${amount(item.cost, body.currency)}. ${orders} Save again to change it.`);
-      }
-      return Object.keys(body).length ? { method: "PATCH", path: "/v1/shop", body, done: "Saved the settings." } : null;
+      if (Object.keys(body).length === 0) return null;
+      const isUnclear = "currency" in body && (prices.example || prices.old);
+      const doubts = isUnclear ? [{ code: "currency-unclear", facts: prices }] : [];
+      return { method: "PATCH", path: "/v1/shop", body, done: "Saved the settings.", doubts };
     },
     onDone: () => loadSettings().then(onDone, () => toast("Saved. Reload the page to see the new settings.")),
   });
@@ -83,7 +73,6 @@ export function settingsPage(page) {
       ["Currency", shop.currency ?? muted("None")],
       ["Low stock", threshold ? `${many(threshold, "unit")} or fewer` : "Only when sold out"],
       ["Shipments", shop.shipments ? "Recorded" : muted("Not recorded")],
-      ["Connected programs", (shop.shipments || shop.strict_stock) && `If one does not say where sold units are, the store ${shop.strict_stock ? "refuses its request" : "guesses, and warns it"}.`],
       ["Pictures from", imageOrigins().join(", ") || muted("Nowhere. Whoever runs the store can allow origins with “image_origins” in its layout.")],
     )];
   });

@@ -7,12 +7,10 @@ import { MAX_UNITS, checkField, choiceField, invalid, reasonField, selectField, 
 import { signed } from "./format.js";
 import { locationChoices, locationFields, locationName, stockTable } from "./locations.js";
 import { waitingOrderNames } from "./order-numbers.js";
-import { warningsOfWrite } from "./order-warnings.js";
 import { canBePromised, promiseUnits, takePromiseBack } from "./promises.js";
-import { askingFirst, measureOf, recorded } from "./scan/units.js";
-import { forgetWarnings } from "./warnings.js";
-import { actions, button, card, stats, toast } from "./widgets.js";
-import { send } from "./writes.js";
+import { getLatestStock } from "./requests.js";
+import { MAIN, askingFirst, measureOf, recorded, stockAt } from "./scan/units.js";
+import { actions, button, card, stats } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
 /** @typedef {import("./types.js").Location} Location */
@@ -23,10 +21,7 @@ const adding = (item, sign) => (units) => [item[measureOf(item)] ?? 0, (item[mea
 /** @type {(item: Item, locations: Location[]) => void} */
 function receive(item, locations) {
   const units = unitsField("add_quantity", "Units received", { min: 1, max: MAX_UNITS, required: true });
-  const choice = choiceField("arrived", "This delivery", [["yes", "Is the arrival of promised units"], ["no", "Comes on top of the promised units"]], "Say whether these are the promised units.");
-  choice.element.hidden = !item.promised;
-  const arrived = { ...choice, read: () => (choice.element.hidden ? null : choice.read() === "yes") };
-  const fields = [...locationFields(locations), ...askingFirst(units, adding(item, 1)), arrived, reasonField("delivery 1042")];
+  const fields = [...locationFields(locations), ...askingFirst(units, adding(item, 1)), reasonField("delivery 1042")];
   openForm({
     title: "Receive stock",
     intro: `Adds units to “${item.title}”.${item.promised ? ` Promised: ${count(item.promised)}.` : ""}${item.owed ? ` They first cover the ${many(item.owed, "owed unit")}.` : ""}`,
@@ -34,12 +29,11 @@ function receive(item, locations) {
     submit: "Receive",
     write: () => {
       const body = valuesOf(fields);
-      return { method: "PATCH", path: `/v1/items/${item.item_number}`, body, done: `Received ${many(body.add_quantity, "unit")} of “${item.title}”.` };
-    },
-    explain: ({ code, facts }) => {
-      if (code !== "delivery-unclear") return undefined;
-      choice.element.hidden = false;
-      return `Not saved: this item now has ${many(facts.promised, "promised unit")}. Say whether these are the ones.`;
+      const { item_number } = item;
+      const { promised } = stockAt(item, body.location ?? MAIN);
+      const doubts = promised ? [{ code: "delivery-unclear", facts: { item_number, promised } }] : [];
+      const done = `Received ${many(body.add_quantity, "unit")} of “${item.title}”.`;
+      return { method: "PATCH", path: `/v1/items/${item_number}`, body, done, doubts };
     },
   });
 }
@@ -64,15 +58,6 @@ function writeOff(item, locations) {
       : undefined),
   });
 }
-
-/**
- * Turns on stock tracking after a count. The store's warning to count the item is dismissed if `isAllCounted`, which
- * means that no other location remains to be counted.
- * @type {(item: Item, isAllCounted: boolean) => Promise<unknown>}
- */
-const startTracking = ({ item_number, title }, isAllCounted) => send({ method: "PATCH", path: `/v1/items/${item_number}`, body: { tracked: true }, done: `“${title}” is tracked now.` })
-  .then((after) => isAllCounted && forgetWarnings(warningsOfWrite(after).filter(({ code }) => code === "count-needed")))
-  .catch((error) => toast(`“${title}” is still not tracked: ${error.message}`));
 
 /** @type {(item: Item, locations: Location[]) => void} */
 function recount(item, locations) {
@@ -115,20 +100,29 @@ function recount(item, locations) {
       const now = latest.get(location) ?? expected(location);
       const isDifference = latest.has(location) && choice.read() === "difference";
       const difference = counted - expected(location);
-      const remark = item.tracked || track.read() ? "" : " It is not tracked, so it still never runs out.";
+      const tracking = track.read() ? " It is tracked now." : " It is not tracked, so it still never runs out.";
+      const remark = item.tracked ? "" : tracking;
       const name = `“${item.title}”${location && ` at ${locationName(locations, location)}`}`;
       const gap = counted !== now ? `${count(Math.abs(counted - now))} ${counted < now ? "missing" : "extra"}` : "none missing or extra";
       const done = `${isDifference ? `Applied your difference of ${signed(difference)} to` : `Counted ${many(counted, "unit")} of`} ${name}${item.tracked && !isDifference ? `: ${gap}` : ""}.${remark}`;
       const path = `/v1/items/${item.item_number}`;
-      // A count is refused after any concurrent sale, so a busy till could block the count for ever. After repeated
-      // refusals, send the difference as an adjustment, which has no such condition.
-      if (isDifference && races > 1) {
-        const body = { add_quantity: difference, location: values.location, reason: values.reason ?? "Stock count", arrived: difference > 0 && item.promised ? false : undefined };
+      const tracked = (!item.tracked && track.read()) || undefined;
+      const countFrom = (/** @type {number} */ stock) => {
+        const figure = isDifference ? Math.max(stock + difference, 0) : counted;
+        const body = { ...values, [member]: figure, [`if_${member}`]: stock, tracked };
+        return { method: "PUT", path: `${path}/stock`, body, done };
+      };
+      if (!isDifference || races < 2) return countFrom(now);
+      // A count is refused after any concurrent sale, so a busy till could block it for ever. After repeated refusals,
+      // send a loss as an adjustment, which has no condition. A surplus must stay a count: it may be goods that came
+      // back, and only a count makes the store ask about those.
+      if (difference < 0 && !tracked) {
+        const body = { add_quantity: difference, location: values.location, reason: values.reason ?? "Stock count" };
         return { method: "PATCH", path, body, done };
       }
-      return { method: "PUT", path: `${path}/stock`, body: { ...values, [member]: isDifference ? Math.max(now + difference, 0) : counted, [`if_${member}`]: now }, done };
+      return getLatestStock(item.item_number)
+        .then((stock) => countFrom(location ? recorded(stock, location) : stock[member]));
     },
-    onDone: () => !item.tracked && track.read() && startTracking(item, locations.length === 0),
     explain: async ({ code, facts }) => {
       if (code === "below-held" || code === "below-committed") shortage.ask();
       if (code === "below-held") {
@@ -145,6 +139,10 @@ function recount(item, locations) {
         return "Not saved: your difference is more than the available units. Save again to record it as a count.";
       }
       if (code !== "stock-changed") return undefined;
+      if (location && facts.location && facts.location !== location) {
+        const other = locationName(locations, facts.location);
+        return `Not saved: the stock at ${other} changed while you counted. Save again.`;
+      }
       races += 1;
       latest.set(location, facts[member]);
       choice.element.hidden = false;

@@ -1,5 +1,6 @@
 //! Sends writes so that each takes effect once. A write keeps its idempotency key until the store has sent a final
-//! response, even across a reload of the page.
+//! response, even across a reload of the page. If the store refuses a write that could mean two things, the user is
+//! asked, and the answer is sent under a new key.
 
 import { TokenNeeded, newKey, tryOnce } from "../api.js";
 import { h } from "../dom.js";
@@ -7,20 +8,32 @@ import { tokenForClick } from "../token.js";
 import { isolateQuoted } from "./format.js";
 import { patch, refreshPanels } from "./live.js";
 import { warningsOfWrite } from "./order-warnings.js";
+import { openQuestion } from "./questions/dialog.js";
+import { QUESTIONS } from "./questions/table.js";
 import { Problem, readFrom, retrying } from "./requests.js";
 import { showWarnings, warningsOfWithdrawal } from "./warnings.js";
 import { button, toast } from "./widgets.js";
+
+/** @typedef {{method: string, path: string, body?: Record<string, any>}} Request */
+/** @typedef {{code: string, facts: Record<string, any>}} Doubt */
 
 /**
  * @typedef {object} Write
  * @property {string} method
  * @property {string} path
- * @property {object} [body]
+ * @property {Record<string, any>} [body]
  * @property {string} done the success message for the user
  * @property {string} [nonce] makes this a write of its own, although an unconfirmed one has the same request
+ * @property {Doubt[]} [doubts] the refusals that the form foresees. Their questions come before the first request,
+ *   because a store whose upgrade is not finished would guess instead of refusing
+ * @property {() => Promise<unknown>} [check] runs after each answer, which may have taken a while. Throws `Invalid` if
+ *   the form is out of date by then
  */
 
-/** @typedef {{write: Write, key: string, at: number}} Pending */
+/**
+ * `request` is the write with the user's answers, which a retry must repeat.
+ * @typedef {{write: Write, request?: Request, key: string, at: number}} Pending
+ */
 
 const STORAGE_KEY = "admin-writes";
 /**
@@ -86,7 +99,7 @@ export const isUncertain = ({ isTransient, code }) => isTransient || NOT_FINAL.i
 
 /**
  * Sends a write without retrying transient errors, and throws a `Problem` if the write fails.
- * @type {(write: Omit<Write, "done">, key: string) => Promise<any>}
+ * @type {(request: Request, key: string) => Promise<any>}
  */
 export async function attempt({ method, path, body }, key) {
   for (;;) {
@@ -103,28 +116,66 @@ export async function attempt({ method, path, body }, key) {
 }
 
 /**
- * Sends a write with retries, reusing the idempotency key of an identical unconfirmed write. Throws `Unconfirmed` if
- * the outcome is unknown, or a `Problem` if the store refused the write.
+ * Sends a write with retries, and with the answers to its questions. An identical unconfirmed write is repeated with
+ * its answers and its idempotency key. Throws `Unconfirmed` if the outcome is unknown, or a `Problem` if the store
+ * refused the write, or the user gave no answer.
  * @param {Write} write
  * @returns {Promise<any>} the body of the response
  */
 export async function send(write) {
   // Compare only these fields, because a write in the browser's storage can have others.
   const identityOf = (/** @type {Write} */ { method, path, body, done, nonce }) => JSON.stringify([method, path, body, done, nonce]);
-  const earlier = pending.find((other) => identityOf(other.write) === identityOf(write));
-  const entry = earlier ?? { write, key: newKey(), at: Date.now() };
+  let earlier = pending.find((other) => identityOf(other.write) === identityOf(write));
+  /** @type {Request} */
+  let request = earlier?.request ?? { method: write.method, path: write.path, body: write.body };
+  for (const doubt of earlier ? [] : write.doubts ?? []) request = (await clarify(write, request, doubt)) ?? request;
+  for (;;) {
+    try {
+      return await deliver(earlier ?? { write, request, key: newKey(), at: Date.now() }, request);
+    } catch (error) {
+      if (!(error instanceof Problem)) throw error;
+      error.sent = request.body;
+      const answered = await clarify(write, request, error);
+      if (!answered) throw error;
+      request = answered;
+      earlier = undefined;
+    }
+  }
+}
+
+/**
+ * Asks the question behind a refusal, and returns the request with the answer, or nothing if there is no question.
+ * @type {(write: Write, request: Request, doubt: Doubt) => Promise<Request | undefined>}
+ */
+async function clarify({ check }, request, { code, facts }) {
+  const question = await QUESTIONS[code]?.(facts, request);
+  if (!question) return undefined;
+  const answer = await openQuestion(question);
+  if (!answer) throw new Problem({ status: 409, data: { detail: "this change was not saved" } });
+  await check?.();
+  const { first, ...changes } = answer;
+  if (first) await send(first);
+  return { ...request, ...changes };
+}
+
+/**
+ * Sends one request under the entry's key, and keeps the entry until the response is final.
+ * @type {(entry: Pending, request: Request) => Promise<any>}
+ */
+async function deliver(entry, request) {
+  const isRetry = pending.includes(entry);
   if (Date.now() - entry.at > RETRY_WITHIN_MS) {
     throw new Unconfirmed("This change is too old to repeat safely. Check whether it took effect, then dismiss its notice.");
   }
-  if (!earlier) save([...pending, entry]);
-  let attempts = earlier ? 1 : 0;
+  if (!isRetry) save([...pending, entry]);
+  let attempts = isRetry ? 1 : 0;
   try {
     const data = await retrying(RETRIES, () => {
       attempts += 1;
-      return attempt(write, entry.key);
+      return attempt(request, entry.key);
     });
     forgetUnconfirmed(entry.key);
-    toast(write.done);
+    toast(entry.write.done);
     return data;
   } catch (error) {
     if (error instanceof Problem && (error.isTransient || (attempts > 1 && NOT_FINAL.includes(error.code)))) {

@@ -239,7 +239,8 @@ async fn settings_short_ids_and_long_texts() {
     admin.fill("name", "Gold & Co").await;
     admin.fill("low_stock", "0").await;
     admin.fill("currency", "JPY").await;
-    admin.is_refused("costs 10.05 EUR now, and would cost 1005 JPY").await;
+    admin.is_asked("costs 10.05 EUR now, and would cost 1005 JPY").await;
+    admin.choose("Go back").await;
     admin.looks_right("settings").await;
     admin.fill("currency", "EUR").await;
     admin.save().await;

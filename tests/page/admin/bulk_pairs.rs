@@ -42,7 +42,7 @@ async fn an_undo_keeps_holds_places_counts_and_imported_prices() {
     place["wait"] = json!(true);
     admin.post("/v1/holds", place).await;
     admin.write(Method::PUT, "/v1/locations/north", json!({})).await;
-    admin.write(Method::PUT, "/v1/items/2/stock", json!({"on_hand": 4, "location": "north"})).await;
+    admin.write(Method::PUT, "/v1/items/2/stock", json!({"on_hand": 4, "if_on_hand": 0, "location": "north"})).await;
     admin.visit("import", "Choose a file").await;
     admin.upload("item_number,title,topic,cost,quantity\n3,Mug 3,Mugs,1200,9\n4,Cup,Mugs,1100,9\n", "€12.00").await;
     admin.imports("Import 2 items", "2 changed").await;

@@ -14,7 +14,7 @@ const WARNINGS: &str = ".warnings";
 impl Admin {
     async fn with_shipments(name: &str) -> Option<Self> {
         let admin = Self::start(name, Options::single()).await?;
-        admin.patch("/v1/shop", json!({"shipments": true, "strict_stock": true})).await;
+        admin.patch("/v1/shop", json!({"shipments": true})).await;
         Some(admin)
     }
 
@@ -52,12 +52,14 @@ async fn shortages_are_owed_and_promises_are_kept() {
 
     admin.patch("/v1/items/1", json!({"add_quantity": 4, "promised": true})).await;
     admin.visit("items/1", "Promised 4").await;
-    for (units, arrived, stock) in [("1", "no", "Available 4 Promised 4"), ("3", "yes", "Available 4 Promised 1")] {
+    for (units, answer, stock) in [
+        ("1", "They come on top", "Available 4 Promised 4"),
+        ("3", "These are the promised units", "Available 4 Promised 1"),
+    ] {
         admin.choose("Receive").await;
         admin.fill("add_quantity", units).await;
-        admin.is_refused("Say whether these are the promised units").await;
-        admin.select("arrived", arrived).await;
-        admin.save().await;
+        admin.is_asked("has 4 promised units").await;
+        admin.saves_with(answer).await;
         admin.sees(STOCK, stock).await;
     }
 
@@ -147,14 +149,11 @@ async fn split_orders_stale_returns_and_recounted_shelves_stay_right() {
     admin.save().await;
     assert_eq!(admin.get(&order).await["to_ship"], json!([{"item_number": 1, "location": "main", "quantity": 3}]));
 
-    admin.write(Method::PUT, "/v1/items/1/stock", json!({"on_shelf": 9, "location": "north"})).await;
+    admin.count_shelf(1, json!({"on_shelf": 9, "location": "north"})).await;
     admin.choose("Cancel shipment").await;
-    admin.sees(DIALOG, "Did that count include them?").await;
-    admin.is_refused("Say whether the count included").await;
-    admin.select("counted-0", "yes").await;
-    admin.save().await;
-    admin.sees(".admin .toast", "Removed 2 units").await;
-    admin.until("!document.querySelector('.warnings .notice')").await;
+    admin.is_asked("Were these units counted already?").await;
+    admin.saves_with("Yes, or I do not know: add nothing").await;
+    assert_eq!(admin.text(WARNINGS).await, "");
     admin.sees(VIEW, "5 to ship").await;
 
     admin.choose("Return items").await;
@@ -171,11 +170,8 @@ async fn split_orders_stale_returns_and_recounted_shelves_stay_right() {
     for (name, text) in [("title", "Mug"), ("cost", "5"), ("sku", "MUG"), ("quantity", "5")] {
         admin.fill(name, text).await;
     }
-    admin.save().await;
-    admin.sees(VIEW, "On shelf 5").await;
-    admin.sees(WARNINGS, "had the same SKU, and has 4 sold and not shipped").await;
-    admin.looks_right("warning").await;
-    admin.choose("Dismiss").await;
-    admin.until("!document.querySelector('.warnings .notice') && document.activeElement.id === 'admin-title'").await;
+    admin.is_asked("still has 4 sold units to ship. Does your figure of 5 include them?").await;
+    admin.saves_with("Yes: save 1").await;
+    admin.sees(VIEW, "On shelf 1").await;
     admin.has_no_errors().await;
 }

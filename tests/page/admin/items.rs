@@ -184,16 +184,18 @@ async fn a_sale_is_set_up_opened_and_followed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_free_item_and_an_untracked_count_get_a_warning_and_old_orders_keep_their_currency() {
+async fn a_price_is_asked_for_a_count_starts_tracking_and_old_orders_keep_their_currency() {
     let Some(admin) = Admin::start("admin-warnings", Options::single()).await else { return };
     let order = admin.create("/v1/orders", basket("ada", 1, 1)).await;
     admin.patch("/v1/items/2", json!({"cost": 0, "on_sale": false, "tracked": false})).await;
     admin.visit("items/2", "RPCs").await;
     admin.choose("Edit").await;
     admin.click("[name=on_sale]").await;
-    admin.is_refused("this item has no price").await;
+    admin.is_asked("has no price, so anybody could buy it for nothing").await;
     assert_eq!(admin.get("/v1/items/2").await["on_sale"], false);
-    admin.save().await;
+    admin.type_into("#question-cost", "0").await;
+    admin.saves_with("Make it active at this price").await;
+    assert_eq!(admin.get("/v1/items/2?read=linearizable").await["on_sale"], Value::Null);
 
     admin.choose("Count").await;
     admin.sees(DIALOG, "It is not tracked now").await;
@@ -202,7 +204,12 @@ async fn a_free_item_and_an_untracked_count_get_a_warning_and_old_orders_keep_th
     admin.sees(VIEW, "On hand 2 Held 0 Available 2").await;
     admin.sees(".toast", "is tracked now").await;
 
-    admin.patch("/v1/shop", json!({"currency": "JPY"})).await;
+    admin.visit("settings", "Currency EUR").await;
+    admin.choose("Edit").await;
+    admin.fill("currency", "JPY").await;
+    admin.is_asked("Earlier orders stay in EUR.").await;
+    admin.saves_with("Save, and convert nothing").await;
+    admin.sees(VIEW, "Currency JPY").await;
     admin.reload().await;
     admin.visit(&format!("orders/{order}"), "€0.50").await;
     admin.has_no_errors().await;

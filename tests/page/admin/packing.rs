@@ -86,8 +86,8 @@ async fn orders_go_by_the_shops_number_and_a_label_is_no_quantity() {
     admin.sees(VIEW, "Shipment 2").await;
     admin.choose("Cancel order").await;
     admin.sees(DIALOG, "Cancel order SO-1001?").await;
-    admin.select("restock_shipped", "no").await;
-    admin.save().await;
+    admin.is_asked("Are the shipped goods back?").await;
+    admin.saves_with("Not back, damaged, or counted already").await;
     admin.sees(TOAST, "Cancelled order SO-1001.").await;
 
     admin.visit("items/1", "On shelf").await;

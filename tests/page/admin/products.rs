@@ -175,12 +175,8 @@ async fn sixty_products_load_with_a_few_requests_and_fit_on_a_phone() {
     // The shop asks whether sold-out items are only held.
     admin.go(&format!("{}/#shop", admin.cluster.front())).await;
     admin.script("performance.clearResourceTimings()").await;
-    admin
-        .post(
-            "/v1/stock:batch",
-            json!({"counts": (61..=180).map(|n| json!({"item_number": n, "on_hand": 0})).collect::<Vec<_>>()}),
-        )
-        .await;
+    let counts: Vec<_> = (61..=180).map(|n| json!({"item_number": n, "on_hand": 0})).collect();
+    admin.post("/v1/stock:batch", json!({"counts": counts, "overwrite": true})).await;
     admin.until_text(".row", "Sold out").await;
     let single = "performance.getEntriesByType('resource').filter(({name}) => name.endsWith('/stock')).length";
     assert_eq!(admin.value(single).await, 0);

@@ -96,7 +96,7 @@ async fn trade(store: &DevStore) {
         store.send("POST /v1/items", item).await;
     }
     store.send("POST /v1/orders", tea(1)).await;
-    store.send("PATCH /v1/shop", json!({"currency": "EUR"})).await;
+    store.send("PATCH /v1/shop", json!({"currency": "EUR", "keep_prices": true})).await;
 
     store.move_to("2040-11-30T22:30:00Z").await;
     let november = store.send("POST /v1/orders", tea(1)).await["id"].as_str().unwrap().to_owned();

@@ -38,7 +38,7 @@ impl Admin {
         ]);
         admin.post("/v1/items:batch", json!({"existing": "update", "items": items})).await;
         let counts = [1, 2, 3, 4].map(|item| json!({"item_number": item, "on_hand": 10}));
-        admin.post("/v1/stock:batch", json!({"counts": counts})).await;
+        admin.post("/v1/stock:batch", json!({"counts": counts, "overwrite": true})).await;
         admin.visit("count", "the right “stock”").await;
         admin.sign_in(&token).await;
         admin.sees(".scan-items", "Blue mug").await;

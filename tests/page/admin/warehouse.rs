@@ -66,13 +66,13 @@ async fn orders_are_shipped_and_locations_are_counted() {
     admin.sees(VIEW, "References <i>1Z</i>").await;
 
     admin.choose("Cancel order").await;
-    admin.is_refused("Say whether the shipped units are back").await;
+    admin.is_asked("This order has 1 shipped unit.").await;
+    admin.choose("Go back").await;
     admin.choose("Keep order").await;
     admin.choose("Return items").await;
     admin.fill("item-1", "1").await;
-    admin.is_refused("Say whether these units were shipped").await;
-    admin.select("unshipped", "yes").await;
-    admin.save().await;
+    admin.is_asked("Were these units shipped?").await;
+    admin.saves_with("They were not shipped").await;
     admin.sees(VIEW, "1 to ship 1 returned").await;
     admin.choose("Ship").await;
     admin.save().await;
@@ -95,7 +95,7 @@ async fn mistakes_are_corrected() {
     admin.sees(DIALOG, "Record shipments").await;
     admin.click("[name=shipments]").await;
     admin.save().await;
-    admin.sees(VIEW, "the store refuses its request").await;
+    admin.sees(VIEW, "Shipments Recorded").await;
     admin.choose("Add location").await;
     admin.fill("code", "main").await;
     admin.fill("name", "<b>North</b>").await;
@@ -129,7 +129,6 @@ async fn mistakes_are_corrected() {
     admin.save().await;
     admin.sees(VIEW, "3 from <b>North</b> 3 to ship").await;
 
-    admin.patch("/v1/shop", json!({"strict_stock": false})).await;
     admin.visit("import", "Choose a file").await;
     admin.upload("item_number,Location,Qty\n1,north,9\n", "a count or a delivery?").await;
     admin.choose("It is a count: the units replace the stock").await;
@@ -142,8 +141,8 @@ async fn mistakes_are_corrected() {
     admin.post(&format!("/v1/orders/{id}/shipments"), json!({})).await;
     admin.visit(&format!("orders/{id}"), "Shipment 2").await;
     admin.choose("Cancel order").await;
-    admin.select("restock_shipped", "no").await;
-    admin.save().await;
+    admin.is_asked("3 shipped units").await;
+    admin.saves_with("Not back, damaged, or counted already").await;
     admin.visit("items/1", "To ship 0 Held 0 Set aside 97 Available 6").await;
     admin.sees(HISTORY, "Shipment of 3 cancelled").await;
     admin.choose("Edit").await;
@@ -160,13 +159,13 @@ async fn a_damaged_unit_leaves_the_shelf_and_a_withdrawal_warns_of_the_order_tha
     let order = json!({"lines": [{"item_number": 1, "quantity": 1}]});
     let id = admin.create("/v1/orders", order.clone()).await;
     admin.create("/v1/orders", order).await;
-    admin.write(Method::PUT, "/v1/items/1/stock", json!({"on_shelf": 1, "accept_shortage": true})).await;
+    admin.count_shelf(1, json!({"on_shelf": 1, "accept_shortage": true})).await;
 
     admin.visit(&format!("orders/{id}"), "To ship").await;
     admin.choose("Return items").await;
     admin.click("[name=restock]").await;
-    admin.select("missing", "no").await;
-    admin.save().await;
+    admin.is_asked("Missing or damaged?").await;
+    admin.saves_with("They are here, but damaged").await;
     let stock = admin.get("/v1/items/1/stock?read=linearizable").await;
     assert_eq!((&stock["on_shelf"], &stock["owed"]), (&json!(0), &json!(1)));
 
@@ -174,5 +173,8 @@ async fn a_damaged_unit_leaves_the_shelf_and_a_withdrawal_warns_of_the_order_tha
     admin.choose_more("Withdraw").await;
     admin.save().await;
     admin.sees(".warnings", "the withdrawn item #1 lacks 1 sold or held unit").await;
+    admin.looks_right("warning").await;
+    admin.choose("Dismiss").await;
+    admin.until("!document.querySelector('.warnings .notice') && document.activeElement.id === 'admin-title'").await;
     admin.has_no_errors().await;
 }

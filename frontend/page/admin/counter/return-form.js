@@ -2,9 +2,10 @@
 
 import { many } from "../../dom.js";
 import { currency, money } from "../../settings.js";
+import { partsOf, soldLines } from "../../sold.js";
 import { fullTitle } from "../../variants.js";
 import { may } from "../access.js";
-import { checkField, choiceField, invalid, reasonField, selectField, valuesOf } from "../fields.js";
+import { checkField, invalid, reasonField, selectField, valuesOf } from "../fields.js";
 import { locationChoices } from "../locations.js";
 import { REFUNDS, SHIPMENTS, checkUnchanged } from "../order-changes.js";
 import { newWarningRemark } from "../order-warnings.js";
@@ -23,21 +24,29 @@ import { returnWorth } from "./return-worth.js";
 /** @type {(order: Order, locations: Location[]) => import("../fields.js").Field[]} */
 function optionFields(order, locations) {
   const isMixed = order.fulfilment === "partly-shipped";
-  const which = choiceField("unshipped", "These units", [["no", "Were shipped, and have come back"], ["yes", "Were not shipped"]], "Say whether these units were shipped.");
   const restock = checkField("restock", "Put back into stock", true, "Turn this off for damaged or missing goods.");
-  const loss = selectField("missing", "The unshipped units", [["", "Not known"], ["yes", "Were not found"], ["no", "Are damaged"]]);
-  const hasUnshipped = unitsIn(order.to_ship) > 0;
-  const showLoss = () => (loss.element.hidden = !hasUnshipped || restock.read() || (isMixed && which.element.querySelector("select")?.value !== "yes"));
-  [restock, which].forEach(({ element }) => element.addEventListener("change", showLoss));
-  showLoss();
   const places = [["", "Where they came from"], ...locationChoices(locations)];
   return [
-    ...(isMixed ? [{ ...which, read: () => which.read() === "yes" }] : []),
-    restock,
-    { ...loss, read: () => (loss.element.hidden || !loss.read() ? null : loss.read() === "yes") },
+    // The box says that the goods can be sold. Whether a count has included them is another question.
+    { ...restock, read: () => (restock.read() ? null : false) },
     ...(locations.length && order.fulfilment !== "unshipped" ? [selectField("location", isMixed ? "Location of shipped units" : "Location", places)] : []),
     reasonField("too small"),
   ];
+}
+
+/**
+ * Foresees the question whether the units were shipped: an item has both kinds, and not all of them come back.
+ * @type {(order: Order, units: number[][]) => import("../writes.js").Doubt[]}
+ */
+function doubtsAbout(order, units) {
+  const back = soldLines(order).flatMap((line, at) =>
+    partsOf(line).map(({ item_number }, part) => ({ item_number, quantity: units[at][part] })));
+  const unclear = back.find(({ item_number, quantity }) => {
+    const kept = unitsIn(order.lines, item_number) - unitsIn(order.returned, item_number);
+    const toShip = unitsIn(order.to_ship, item_number);
+    return quantity > 0 && toShip > 0 && toShip < kept && unitsIn(back, item_number) < kept;
+  });
+  return unclear ? [{ code: "return-unclear", facts: unclear }] : [];
 }
 
 /**
@@ -79,16 +88,17 @@ export function returnItems(order, locations) {
     const amount = worth();
     return [["Pay back", amount === undefined ? "–" : money(amount, order.currency)]];
   };
+  // The store itself checks for other returns, by `if_returned`.
+  const check = () => checkUnchanged(order, REFUNDS, SHIPMENTS);
   const request = async () => {
     await lines.entry.settle();
     const chosen = lines.read();
     if (chosen.length === 0) invalid("Scan what comes back, or enter its units.");
-    const { missing, ...values } = valuesOf(options);
-    // The store itself checks for other returns, by `if_returned`.
-    await checkUnchanged(order, REFUNDS, SHIPMENTS);
-    const body = { lines: chosen, ...values, if_returned: unitsIn(order.returned), missing };
+    const body = { lines: chosen, ...valuesOf(options), if_returned: unitsIn(order.returned) };
+    const doubts = doubtsAbout(order, lines.units() ?? invalid("Enter no more units than are left."));
+    await check();
     const done = `Returned items from order ${orderName(order)}.`;
-    return { method: "POST", path: `/v1/orders/${order.id}/returns`, body, done };
+    return { method: "POST", path: `/v1/orders/${order.id}/returns`, body, done, doubts, check };
   };
   openLineForm(lines.entry, sums, {
     title: `Return items of order ${orderName(order)}`,
@@ -101,6 +111,7 @@ export function returnItems(order, locations) {
       return request();
     },
     onDone: (after) => finish(order, after, worth()),
-    explain: ({ code, facts }) => (code === "not-bought" ? explainExcess(order, facts, valuesOf(options).unshipped) : undefined),
+    explain: ({ code, facts, sent }) =>
+      (code === "not-bought" ? explainExcess(order, facts, sent?.unshipped) : undefined),
   });
 }

@@ -47,6 +47,14 @@ export function readChanges(rows, { title, shared, table }, more) {
   });
 }
 
+/**
+ * Foresees the question for the price of an item that `values` would put on sale for nothing.
+ * @type {(item: Item | undefined, values: Record<string, any>) => import("../writes.js").Doubt[]}
+ */
+export const priceDoubts = (item, values) => (item?.cost === 0 && values.on_sale && !("cost" in values)
+  ? [{ code: "price-needed", facts: { item_number: item.item_number } }]
+  : []);
+
 /** @type {(change: Change) => Change} */
 function withinLimits(change) {
   const { title = "", options } = change.values;

@@ -3,8 +3,8 @@
 import { count, h, setText } from "../../dom.js";
 import { may } from "../access.js";
 import { openForm } from "../dialogs.js";
-import { inputOf, invalid } from "../fields.js";
-import { NO_PRICE, editVariant, getItem, latestVariants } from "../item-forms.js";
+import { inputOf } from "../fields.js";
+import { editVariant, getItem, latestVariants } from "../item-forms.js";
 import { Problem, unlessMissing } from "../requests.js";
 import { address, toast } from "../widgets.js";
 import { checkDistinct, readChanges } from "./changes.js";
@@ -94,7 +94,6 @@ function openProductForm(items, opened, isForNewVariant = false) {
     if (group) group.element.hidden = draft.hasVariants;
   });
   const saving = new Saving(items, async () => (opened ? readProduct(opened) : []));
-  let isWarned = false;
 
   const write = () => {
     const title = opened && !shared.title.isChanged() ? shared.storedTitle : shared.title.read();
@@ -104,10 +103,6 @@ function openProductForm(items, opened, isForNewVariant = false) {
     const changes = readChanges(draft.included, { title, shared, table }, group?.isChanged() && !draft.hasVariants ? { product: group.read() } : {});
     checkDistinct(changes, table);
     if (changes.every(({ values }) => Object.keys(values).length === 0)) return null;
-    if (!isWarned && changes.some(({ row, values }) => values.on_sale && (values.cost ?? row.item?.cost) === 0)) {
-      isWarned = true;
-      invalid(draft.hasVariants ? NO_PRICE.replace("this item", "a variant") : NO_PRICE);
-    }
     return saving.write(changes, title);
   };
   const dialog = openForm({

@@ -9,7 +9,7 @@ import { variantName } from "../../variants.js";
 import { may } from "../access.js";
 import { invalid } from "../fields.js";
 import { ITEM_FIELDS } from "../item-fields.js";
-import { checkNoTwin, isSame } from "./changes.js";
+import { checkNoTwin, isSame, priceDoubts } from "./changes.js";
 import { nameOf } from "./draft.js";
 import { freeHandle } from "./naming.js";
 import { pick } from "./shared-fields.js";
@@ -78,7 +78,8 @@ export class Saving {
     if (this.sent.length === 0) invalid("Nothing is left to save: what you changed is no longer part of this product. Close this form, and open it again.");
     const added = this.sent.filter(({ row }) => !row.item).length;
     const done = stored ? `Saved “${title}”${added ? ` with ${many(added, "new variant")}` : ""}.` : `Added “${title}”${added > 1 ? ` with ${many(added, "variant")}` : ""}.`;
-    return { ...(this.sent.length === 1 ? this.#single(this.sent[0]) : this.#batch(this.sent)), done };
+    const doubts = this.sent.flatMap(({ row, values }) => priceDoubts(row.item, values));
+    return { ...(this.sent.length === 1 ? this.#single(this.sent[0]) : this.#batch(this.sent)), done, doubts };
   }
 
   /** @type {(change: Change) => Omit<Write, "done">} */

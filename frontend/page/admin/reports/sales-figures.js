@@ -9,11 +9,12 @@ import { calendarPeriod, dateName } from "./periods.js";
 
 /** @typedef {import("../types.js").SalesReport} SalesReport */
 /** @typedef {import("../types.js").SalesRow} SalesRow */
+/** @typedef {import("../types.js").SalesTotals} SalesTotals */
 /** @typedef {import("./periods.js").Period} Period */
 /** @typedef {import("../widgets.js").Column<SalesRow>} Column */
 /** @typedef {import("../page-types.js").Child} Child */
 
-/** @type {{key: keyof import("../types.js").SalesTotals, label: string, format: typeof balance}[]} */
+/** @type {{key: Exclude<keyof SalesTotals, "unmatched">, label: string, format: typeof balance}[]} */
 const AMOUNTS = [
   { key: "sold", label: "Sold", format: balance },
   { key: "returned", label: "Returned", format: balance },
@@ -28,17 +29,21 @@ const SHORT_MONTH = new Intl.DateTimeFormat("en", { month: "short", year: "numer
  * @param {SalesReport} report
  */
 const amountsOf = ({ total, currency }) => AMOUNTS.filter(({ key }) => total[key]).map(({ key, label, format }) => ({
-  key, label, of: (/** @type {import("../types.js").SalesTotals} */ sums) => format(sums[key]?.amount ?? 0, currency),
+  key, label, of: (/** @type {SalesTotals} */ sums) => format(sums[key]?.amount ?? 0, currency),
 }));
 
 /** @type {(report: SalesReport) => boolean} */
-export const hasSales = ({ total }) => Boolean(total.sold.units || total.returned.units || total.refunded || total.corrected || total.discounted);
+export const hasSales = ({ total }) =>
+  Boolean(total.sold.units || total.returned.units || total.refunded || total.corrected || total.discounted
+    || total.unmatched);
 
 /** @type {(report: SalesReport) => HTMLElement} */
 export function salesTotals(report) {
   const { total, currency } = report;
   const amounts = amountsOf(report).map(({ label, of }) => [label, of(total)]);
-  return stats(["Net sales", balance(total.net.amount, currency)], ...amounts, ["Net units", count(total.net.units)]);
+  const unmatched = ["Unmatched", total.unmatched ? balance(total.unmatched, currency) : null];
+  const units = ["Net units", count(total.net.units)];
+  return stats(["Net sales", balance(total.net.amount, currency)], ...amounts, unmatched, units);
 }
 
 /**
@@ -74,19 +79,22 @@ function nameColumn(by, { from, to, channel }) {
 export function salesColumns(report, filter) {
   const [heading, name] = nameColumn(report.by, filter);
   const amounts = amountsOf(report);
+  const unmatched = (/** @type {SalesRow} */ row) => balance(row.unmatched ?? 0, report.currency);
   const figures = (/** @type {SalesRow} */ row) => narrowFigures([
     row.net.units && many(row.net.units, "net unit"),
     ...amounts.map(({ key, label, of }) => row[key]?.amount && `${label} ${of(row)}`),
+    row.unmatched && `Unmatched ${unmatched(row)}`,
   ]);
   /** @type {Column[]} */
   const columns = amounts.map(({ label, of }) => [label, of, "number wide"]);
-  // Discounts come after the net sales, because they are not one of its terms.
-  const discounts = report.total.discounted ? columns.splice(-1) : [];
+  // Discounts and unmatched lines come after the net sales, because they are not among its terms.
+  const besides = report.total.discounted ? columns.splice(-1) : [];
+  if (report.rows.some((row) => row.unmatched)) besides.push(["Unmatched", unmatched, "number wide"]);
   return [
     [heading, (row) => [...name(row), figures(row)], "text"],
     ["Net units", ({ net }) => count(net.units), "number wide"],
     ...columns,
     ["Net sales", ({ net }) => balance(net.amount, report.currency), "number"],
-    ...discounts,
+    ...besides,
   ];
 }

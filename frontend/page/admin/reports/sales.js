@@ -69,13 +69,14 @@ function fileOf(report, name) {
   const { code, decimals } = currency(report.currency);
   const isByItem = report.by === "item";
   const header = `${isByItem ? "item_number,sku,title" : report.by},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,`
-    + `currency,${isByItem ? "options," : ""}refunded_amount,corrected_amount,discounted_amount`;
+    + `currency,${isByItem ? "options," : ""}refunded_amount,corrected_amount,discounted_amount,unmatched_amount`;
   const rows = () => report.rows.map((row) => [
     ...(isByItem ? [row.item_number ?? "", textCell(row.sku), textCell(row.title)] : [row.day ?? row.month ?? ""]),
     ...[row.sold, row.returned, row.net].flatMap(({ units, amount }) => [units, amountCell(amount, decimals)]),
     code,
     ...(isByItem ? [optionsCell(row.options)] : []),
     ...[row.refunded, row.corrected, row.discounted].map((sum) => amountCell(sum?.amount ?? 0, decimals)),
+    amountCell(row.unmatched ?? 0, decimals),
   ]);
   return { name, header, rows };
 }
@@ -85,7 +86,9 @@ function fileOf(report, name) {
  * @type {(report: SalesReport) => string}
  */
 const arithmetic = ({ total }) => `Net sales are Sold less Returned${total.refunded ? " and Refunded" : ""}${total.corrected ? ", plus Corrected" : ""}.`
-  + `${total.discounted ? " The discounts are already taken off Sold." : ""} A return or refund counts on the day on which it was made.`;
+  + `${total.discounted ? " The discounts are already taken off Sold." : ""}`
+  + " A return or refund counts on the day on which it was made."
+  + (total.unmatched ? " Unmatched is what channels sold of unknown items. It is in no other figure." : "");
 
 /** @type {(page: Page, reading: Reading, period: Period) => Promise<Result | string>} */
 async function readReport(page, reading, period) {

@@ -36,6 +36,7 @@ import { newKey } from "../../api.js";
  * @property {boolean} [difference]
  * @property {boolean} [shortage]
  * @property {Record<string, boolean>} [arrived] by line: whether a delivery brings promised units
+ * @property {Record<string, number>} [sold] by line: how many of the counted units a withdrawn item has sold
  * @property {number[]} [saved] how many units and items were saved by earlier batches
  * @property {Gap[]} [gaps] the differences that earlier batches of a count have saved
  * @property {number} [races] how often the stock has changed between the last read and the write

@@ -1,6 +1,7 @@
 //! Compares a draft of scans with the store's latest stock, and builds the questions to ask before saving.
 
-import { count, many } from "../../dom.js";
+import { count } from "../../dom.js";
+import { deliveryWording, withdrawnWording } from "../questions/table.js";
 import { removeLines, resultOf, update } from "./draft.js";
 import { seenAs } from "./lookup.js";
 import { MAIN, isHuge, measureOf, recorded, stockAt } from "./units.js";
@@ -73,6 +74,16 @@ export function rowsOf(lines, { items, revision }) {
  */
 const startFromNow = (rows, revision) => update(({ seen }) => rows.forEach((row) => (seen[row.key] = seenAs(row.item, row.at, revision))));
 
+/**
+ * Puts one of the store's questions to the stockroom, where a scanner can answer it.
+ * @type {(wording: import("../questions/table.js").Wording, answer: (value: any) => void) => Question}
+ */
+function asked({ text, choices }, answer) {
+  /** @type {Question["choices"]} */
+  const answers = choices.map(([label, value]) => [label, () => answer(value)]);
+  return { text, choices: [...answers, NOT_NOW] };
+}
+
 /** @type {(lines: Line[], rows: Row[], revision: number, goOn: GoOn) => Question | undefined} */
 export function aboutItems(lines, rows, revision, goOn) {
   const kept = new Set(rows.map(({ key }) => key));
@@ -137,11 +148,16 @@ export function aboutDelivery(rows, consent, goOn) {
   const promised = (/** @type {Row} */ { item, at }) => stockAt(item, at).promised ?? 0;
   const row = rows.find((one) => one.units > 0 && promised(one) > 0 && consent.arrived?.[one.key] === undefined);
   if (!row) return undefined;
-  const answer = (/** @type {boolean} */ hasArrived) => () => goOn({ arrived: { ...consent.arrived, [row.key]: hasArrived } });
-  return {
-    text: `${nameOf(row)} has ${many(promised(row), "promised unit")}. Is this delivery their arrival?`,
-    choices: [["These are the promised units", answer(true)], ["They come on top", answer(false)], NOT_NOW],
-  };
+  const wording = deliveryWording(nameOf(row), promised(row));
+  return asked(wording, (hasArrived) => goOn({ arrived: { ...consent.arrived, [row.key]: hasArrived } }));
+}
+
+/** @type {(rows: Row[], facts: any, consent: Consent, goOn: GoOn) => Question | undefined} */
+export function aboutWithdrawn(rows, { sku, committed }, consent, goOn) {
+  const row = rows.find((one) => one.item.sku === sku && countedNow(one) > 0 && consent.sold?.[one.key] === undefined);
+  if (!row) return undefined;
+  const wording = withdrawnWording(nameOf(row), countedNow(row), committed);
+  return asked(wording, (units) => goOn({ sold: { ...consent.sold, [row.key]: units } }));
 }
 
 /** @type {(rows: Row[], reason: string, goOn: GoOn) => Question | undefined} */
@@ -165,14 +181,18 @@ export function aboutWriteOff(rows, reason, goOn) {
  * Converts a line of the draft to a row for `/v1/stock:batch`.
  * @type {(row: Row, consent: Consent) => object}
  */
-export function requestRow(row, { arrived, races, difference: isAllowed }) {
+export function requestRow(row, { arrived, sold, races, difference: isAllowed }) {
   const { mode, item, at, units, now, seen, key } = row;
   const place = { item_number: item.item_number, location: item.locations || at !== MAIN ? at : undefined };
   if (mode === "receive") return { ...place, add_quantity: units, arrived: arrived?.[key] };
   if (mode === "write-off") return { ...place, add_quantity: -units };
-  const difference = units - seen.stock;
+  const leftOut = sold?.[key] ?? 0;
+  const loss = seen.stock - (units - leftOut);
   // A count is refused if a sale happens between the read and the write, so a busy till could block the count for ever.
-  // After such a refusal, send the difference as an adjustment, which has no such condition.
-  if (isAllowed && races && -difference <= removable(row)) return { ...place, add_quantity: difference, arrived: difference > 0 && stockAt(item, at).promised ? false : undefined };
-  return { ...place, [measureOf(item)]: Math.max(countedNow(row), 0), [`if_${measureOf(item)}`]: now };
+  // After such a refusal, send a loss as an adjustment, which has no such condition. A surplus must stay a count: it
+  // may be goods that came back, and only a count makes the store ask about those.
+  if (isAllowed && races && loss >= 0 && loss <= removable(row)) return { ...place, add_quantity: 0 - loss };
+  const measure = measureOf(item);
+  const answer = sold && key in sold && { without_withdrawn: true };
+  return { ...place, [measure]: Math.max(countedNow(row) - leftOut, 0), [`if_${measure}`]: now, ...answer };
 }

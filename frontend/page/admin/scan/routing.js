@@ -23,7 +23,7 @@ const notice = h("div", { class: "notice unused-scans" }, text, button("Dismiss"
 const view = () => /** @type {HTMLElement} */ (byId("admin-view"));
 
 /** @returns {HTMLElement | null | undefined} */
-const topDialog = () => [byId("token"), byId("admin-dialog")].find((dialog) => dialog?.hasAttribute("open"));
+const topDialog = () => ["token", "admin-question", "admin-dialog"].map(byId).find((one) => one?.hasAttribute("open"));
 
 /**
  * Makes `receive` take the scans while `element`, a dialog or a part of a screen, is in front.

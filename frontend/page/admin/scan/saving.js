@@ -8,7 +8,10 @@ import { Problem } from "../requests.js";
 import { RETRY_WITHIN_MS, attempt, isUncertain } from "../writes.js";
 import { MODES, doubtsOf, draft, isInCharge, linesOf, removeLines, sizeOf, update } from "./draft.js";
 import { findByNumbers, latestRevision } from "./lookup.js";
-import { NOT_NOW, aboutCounts, aboutDelivery, aboutItems, aboutSize, aboutWriteOff, isOtherHistory, nameOf, requestRow, rowsOf, shortfall } from "./review.js";
+import {
+  NOT_NOW, aboutCounts, aboutDelivery, aboutItems, aboutSize, aboutWithdrawn, aboutWriteOff, isOtherHistory, nameOf,
+  requestRow, rowsOf, shortfall,
+} from "./review.js";
 import { ask, say } from "./signals.js";
 
 /** @typedef {import("./draft.js").Input} Input */
@@ -87,8 +90,10 @@ function finish({ lines, input }) {
   const saved = new Set(lines);
   const earlier = input.consent?.saved ?? [0, 0];
   const [units, items] = sizeOf(linesOf(mode).filter(({ key }) => saved.has(key))).map((size, index) => size + earlier[index]);
-  const differing = linesOf(mode).filter((line) => mode === "count" && saved.has(line.key) && line.units !== line.seen.stock);
-  const gaps = [...(input.consent?.gaps ?? []), ...differing.map((line) => ({ name: nameOf(line), units: line.units - line.seen.stock }))];
+  const gapOf = (/** @type {import("./draft.js").Line} */ line) =>
+    ({ name: nameOf(line), units: line.units - (input.consent?.sold?.[line.key] ?? 0) - line.seen.stock });
+  const counted = linesOf(mode).filter(({ key }) => mode === "count" && saved.has(key));
+  const gaps = [...(input.consent?.gaps ?? []), ...counted.map(gapOf).filter((gap) => gap.units !== 0)];
   const left = linesOf(mode).length - lines.length;
   update((next) => {
     removeLines(next, lines);
@@ -125,6 +130,11 @@ async function afterRefusal({ input }, { code, facts, message }) {
   const { races = 0 } = input.consent ?? {};
   const goOn = againWith(input);
   if (RACES.includes(code) && races < MAX_RACES) return () => goOn({ races: races + 1 });
+  if (code === "withdrawn-committed") {
+    const rows = rowsOf(linesOf(input.mode), await readLines(input.mode));
+    const question = aboutWithdrawn(rows, facts, input.consent ?? {}, goOn);
+    if (question) return () => ask(question);
+  }
   if ((code !== "below-held" && code !== "below-committed") || input.consent?.shortage) return () => say({ tone: "bad", text: `Not saved. ${message}` });
   const found = await readLines(input.mode);
   // Accepting a shortage applies to all rows, so list every row that is short, and not only the refused row.

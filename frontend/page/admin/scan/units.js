@@ -48,7 +48,7 @@ export function isHuge(before, after) {
  */
 export function askingFirst(units, effect) {
   const input = /** @type {HTMLInputElement} */ (units.element.querySelector("input"));
-  const sure = checkField("is_sure", "This number of units is right", false);
+  const sure = checkField("is_sure", "This number of units is right", false, "", `${input.id}-sure`);
   const box = /** @type {HTMLInputElement} */ (sure.element.querySelector("input"));
   const withdraw = () => {
     box.checked = false;

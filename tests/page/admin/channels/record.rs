@@ -92,11 +92,12 @@ pub async fn warnings_reach_staff(admin: &Admin) {
     let shelf = admin.get("/v1/items/5/stock").await["on_shelf"].take();
     let id = admin.create("/v1/orders", sale.clone()).await;
     admin.post(&format!("/v1/orders/{id}/shipments"), sale).await;
-    admin.write(Method::PUT, "/v1/items/5/stock", json!({"on_shelf": shelf})).await;
+    admin.count_shelf(5, json!({"on_shelf": shelf})).await;
     admin.visit(&format!("orders/{id}"), "Shipment 1").await;
     admin.choose("Return items").await;
     admin.fill("item-5", "1").await;
-    admin.save().await;
+    admin.is_asked("Were these units counted already?").await;
+    admin.saves_with("No: add them to the stock").await;
     admin.sees(".admin .toast", "The order has a new warning.").await;
     admin.sees(STORED, "1 unit went back into stock after a count had found a surplus").await;
 }

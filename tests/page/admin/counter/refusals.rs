@@ -10,7 +10,7 @@ use crate::admin::{Admin, DIALOG, basket, products::empty_store};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_refused_sale_says_what_to_do_at_the_counter() {
     let Some(admin) = Admin::start("admin-counter-refusals", empty_store()).await else { return };
-    admin.patch("/v1/shop", json!({"currency": "JPY"})).await;
+    admin.patch("/v1/shop", json!({"currency": "JPY", "keep_prices": true})).await;
     for (code, sells) in [("stall", "when-named"), ("repairs", "never")] {
         admin.write(Method::PUT, &format!("/v1/locations/{code}"), json!({"name": code, "sells": sells})).await;
     }

@@ -4,7 +4,7 @@ use reqwest::Method;
 use serde_json::json;
 
 use super::OUTCOME;
-use crate::admin::{VIEW, basket, screen_pairs::start};
+use crate::admin::{DIALOG, VIEW, basket, screen_pairs::start};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_return_does_not_restock_units_that_were_shipped_while_its_form_was_open() {
@@ -24,10 +24,12 @@ async fn a_return_does_not_restock_units_that_were_shipped_while_its_form_was_op
     admin.choose("Return items").await;
     admin.fill("item-1", "1").await;
     admin.fill("item-2", "1").await;
-    admin.select("unshipped", "yes").await;
-    admin.is_refused("the order has 0 units of “Postage” left to ship").await;
+    admin.is_asked("Were these units shipped?").await;
+    admin.choose("They were not shipped").await;
+    admin.sees(DIALOG, "the order has 0 units of “Postage” left to ship").await;
     admin.fill("item-2", "0").await;
-    admin.save().await;
+    admin.is_asked("Were these units shipped?").await;
+    admin.saves_with("They were not shipped").await;
     admin.sees(OUTCOME, "Pay back €9.00.").await;
     let stock = admin.get("/v1/items/1/stock?read=linearizable").await;
     assert_eq!([&stock["on_shelf"], &stock["available"]], [2, 2]);
@@ -43,14 +45,15 @@ async fn a_cancellation_is_refused_if_its_amount_or_its_shipped_units_are_out_of
     for (change, body, refusal) in [
         ("shipments", one.clone(), "a shipment was recorded or cancelled since"),
         ("refunds", json!({"amount": 100}), "a refund was recorded since"),
-        ("returns", one, "units were returned since"),
+        ("returns", json!({"lines": one["lines"], "unshipped": false}), "units were returned since"),
     ] {
         admin.visit("orders", "1 order").await;
         admin.visit(&order, "Partly shipped").await;
         admin.choose("Cancel order").await;
-        admin.select("restock_shipped", "yes").await;
+        admin.is_asked("Are the shipped goods back?").await;
         admin.post(&format!("/v1/{order}/{change}"), body).await;
-        admin.is_refused(refusal).await;
+        admin.choose("They are back: put them into stock").await;
+        admin.sees(DIALOG, refusal).await;
         admin.choose("Keep order").await;
     }
     admin.has_no_errors().await;
@@ -63,7 +66,7 @@ async fn only_damaged_units_leave_a_shelf_that_is_short() {
     let first = admin.create("/v1/orders", basket("ada", 1, 1)).await;
     let second = admin.create("/v1/orders", basket("bob", 1, 1)).await;
     admin.create("/v1/orders", basket("cy", 1, 1)).await;
-    admin.write(Method::PUT, "/v1/items/1/stock", json!({"on_shelf": 1, "accept_shortage": true})).await;
+    admin.count_shelf(1, json!({"on_shelf": 1, "accept_shortage": true})).await;
     admin.patch("/v1/items/1", json!({"add_quantity": 1, "location": "north"})).await;
     let on_main_shelf =
         async || admin.get("/v1/items/1/stock?read=linearizable").await["locations"][0]["on_shelf"].clone();
@@ -71,8 +74,8 @@ async fn only_damaged_units_leave_a_shelf_that_is_short() {
     admin.visit(&format!("orders/{first}"), "To ship").await;
     admin.choose("Return items").await;
     admin.click("[name=restock]").await;
-    admin.select("missing", "yes").await;
-    admin.save().await;
+    admin.is_asked("Missing or damaged?").await;
+    admin.saves_with("They were not found").await;
     assert_eq!(on_main_shelf().await, 1);
 
     admin.visit(&format!("orders/{second}"), "To ship").await;

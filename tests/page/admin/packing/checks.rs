@@ -37,7 +37,7 @@ async fn no_product_ships_an_order_and_no_scanned_parcel_lacks_a_unit() {
     let plain = admin.order("PLAIN", &[(12, 1)]).await;
     let kit = admin.order("KIT", &[(13, 1), (11, 2)]).await;
     let waiting = admin.order("WAITS", &[(14, 4), (12, 1)]).await;
-    admin.write(Method::PUT, "/v1/items/14/stock", json!({"on_shelf": 1, "accept_shortage": true})).await;
+    admin.count_shelf(14, json!({"on_shelf": 1, "accept_shortage": true})).await;
     let report = json!({"version": 1, "lines": [{"sku": "NEW", "quantity": 1}]});
     admin.write(Method::PUT, "/v1/channels/etsy/orders/7", report).await;
     admin.visit("", "Sign in").await;

@@ -69,7 +69,7 @@ async fn the_pick_list_and_the_slips_say_what_is_in_each_parcel() {
     let short = format!("…{}", &erased[erased.len() - 8..]);
     admin.order("1003", &[(4, 1)]).await;
     let count = json!({"on_shelf": 3, "location": "main", "accept_shortage": true});
-    admin.write(Method::PUT, "/v1/items/4/stock", count).await;
+    admin.count_shelf(4, count).await;
     let cancelled = admin.order("1004", &[(2, 7)]).await;
     admin.post(&format!("/v1/orders/{cancelled}/cancel"), json!({})).await;
     let vase = json!({"sku": "VASE", "title": "Vase", "quantity": 1});
@@ -145,7 +145,7 @@ async fn the_pick_list_and_the_slips_say_what_is_in_each_parcel() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn postage_is_on_no_slip_and_a_cancellation_does_not_ask_about_it() {
     let Some(admin) = Admin::start("admin-postage", Options::single()).await else { return };
-    admin.patch("/v1/shop", json!({"shipments": true, "strict_stock": true})).await;
+    admin.patch("/v1/shop", json!({"shipments": true})).await;
     admin.patch("/v1/items/1", json!({"sku": "BOOK"})).await;
     admin.patch("/v1/items/2", json!({"sku": "POSTAGE", "tracked": false, "requires_shipping": false})).await;
     let id = admin.order("1001", &[(1, 1), (2, 1)]).await;

@@ -134,7 +134,7 @@ async fn a_packer_ships_only_what_the_screen_showed_and_only_once() {
     admin.post(&format!("/v1/orders/{split}/reallocations"), moved).await;
     let short = admin.order("C", &[(4, 3)]).await;
     let count = json!({"on_shelf": 1, "location": "main", "accept_shortage": true});
-    admin.write(Method::PUT, "/v1/items/4/stock", count).await;
+    admin.count_shelf(4, count).await;
     let cancelled = admin.order("D", &[(2, 1)]).await;
 
     admin.visit("pack?location=main", "4 orders").await;

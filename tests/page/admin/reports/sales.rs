@@ -28,11 +28,11 @@ pub async fn the_keyboard_chooses_calendar_periods(admin: &Admin, store: &DevSto
         [0, 1, 15, 20, 31].map(|day| rows[day].join(",")),
         [
             "day,sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency,refunded_amount,\
-             corrected_amount,discounted_amount",
-            "2040-12-01,11,1290.93,0,0.00,11,1290.93,EUR,0.00,0.00,0.57",
-            "2040-12-15,2,2.00,0,0.00,2,1.80,EUR,0.00,-0.20,0.00",
-            "2040-12-20,0,0.00,1,5.70,-1,-6.70,EUR,1.00,0.00,0.00",
-            "2040-12-31,3,17.10,0,0.00,3,17.10,EUR,0.00,0.00,0.00",
+             corrected_amount,discounted_amount,unmatched_amount",
+            "2040-12-01,11,1290.93,0,0.00,11,1290.93,EUR,0.00,0.00,0.57,0.00",
+            "2040-12-15,2,2.00,0,0.00,2,1.80,EUR,0.00,-0.20,0.00,0.00",
+            "2040-12-20,0,0.00,1,5.70,-1,-6.70,EUR,1.00,0.00,0.00,0.00",
+            "2040-12-31,3,17.10,0,0.00,3,17.10,EUR,0.00,0.00,0.00,0.00",
         ]
     );
     assert_eq!(rows, store.csv("sales --from 2040-12-01 --to 2040-12-31").await);
@@ -68,7 +68,7 @@ pub async fn the_keyboard_chooses_calendar_periods(admin: &Admin, store: &DevSto
     admin.sees(REPORT, "Net sales €1,308.83").await;
     admin.fits("sales-by-month").await;
     let rows = admin.saves("sales-2040-by-month-EUR.csv").await;
-    assert_eq!(lines(&rows)[12..], ["2040-12|16|1310.03|1|5.70|15|1303.13|EUR|1.00|-0.20|0.57"]);
+    assert_eq!(lines(&rows)[12..], ["2040-12|16|1310.03|1|5.70|15|1303.13|EUR|1.00|-0.20|0.57|0.00"]);
 }
 
 pub async fn a_channels_quarter_is_the_same_file_as_catalogctls(admin: &Admin, store: &DevStore) {
@@ -82,7 +82,7 @@ pub async fn ranges_channels_and_currencies(admin: &Admin, store: &DevStore) {
     admin.sees(REPORT, "These are the sales in USD").await;
     admin.sees(REPORT, "Net sales $5.70").await;
     let rows = admin.saves("sales-2040-by-month-USD.csv").await;
-    assert_eq!(lines(&rows)[10], "2040-10|1|5.70|0|0.00|1|5.70|USD|0.00|0.00|0.00");
+    assert_eq!(lines(&rows)[10], "2040-10|1|5.70|0|0.00|1|5.70|USD|0.00|0.00|0.00|0.00");
 
     // 2040 is a leap year.
     store.visit(admin, "reports?period=2040-02&by=month", "Feb 1, 2040 to Feb 29, 2040").await;

@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// The calls that open a dialog.
-const OPENERS: [&str; 3] = ["openDialog(", "openForm(", "openLineForm("];
+const OPENERS: [&str; 4] = ["openDialog(", "openForm(", "openLineForm(", "openQuestion("];
 
 /// Watches the page. A control's kind is its name without digits, or else its style, so that a table's rows are tried
 /// once.
@@ -255,6 +255,16 @@ async fn dialogs_that_follow_others(admin: &Admin) {
     admin.submit().await;
     admin.sees(DIALOG, "Signing secret").await;
     admin.scan_all_over_dialog().await;
+
+    admin.patch("/v1/items/5", json!({"cost": 0, "on_sale": false})).await;
+    admin.redraw("items/5").await;
+    admin.open_with("Edit").await;
+    admin.click("[name=on_sale]").await;
+    admin.is_asked("What does it cost?").await;
+    admin.scan_all_over_dialog().await;
+    admin.choose("Go back").await;
+    admin.sees(DIALOG, "was not saved").await;
+    admin.close_dialog().await;
 
     admin.redraw("settings").await;
     admin.open_with("Set period").await;

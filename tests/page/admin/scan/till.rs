@@ -37,7 +37,7 @@ async fn units_that_are_sold_during_a_count_stay_sold() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_scanner_alone_counts_receives_and_writes_off_at_a_location() {
     let Some((admin, _)) = Admin::stockroom("scan-alone", &[Right::Stock, Right::Browse]).await else { return };
-    admin.patch("/v1/shop", json!({"shipments": true, "strict_stock": true})).await;
+    admin.patch("/v1/shop", json!({"shipments": true})).await;
     admin.write(Method::PUT, "/v1/locations/north", json!({"name": "North"})).await;
     admin.patch("/v1/items/1", json!({"add_quantity": 5, "promised": true, "location": "north"})).await;
     admin.visit("count?sheet=commands", "North CMD.AT.NORTH").await;
