@@ -53,8 +53,9 @@ fn histories_of_level_8_keep_their_hashes() {
 }
 
 /// For each level: the number of histories, and the digests of their answers, rows, events and state hashes. The rules
-/// of release 1.4.0 gave them. If one differs, the rules of a released level have changed: never record it again.
-const RECORDED: [(Level, u64, [&str; 4]); 10] = [
+/// of release 1.4.0 gave them, and those of 1.5.0 the last. If one differs, the rules of a released level have changed:
+/// never record it again.
+const RECORDED: [(Level, u64, [&str; 4]); 11] = [
     (Level::One, 30, ["1961a27134cf1e25", "cdc3095ca8849b5c", "baca50e18ad56ed6", "a783d668744b40a9"]),
     (Level::Two, 30, ["740784947ddaf30c", "8c1b1ef578ea07d3", "6eff564e72e27f6f", "f55e2723e8b0cedf"]),
     (Level::Three, 30, ["c03ebccac1cd22d3", "6694d322a5c81791", "b0c09e37596f3c24", "d58aa0685928bd7d"]),
@@ -65,6 +66,7 @@ const RECORDED: [(Level, u64, [&str; 4]); 10] = [
     (Level::Eight, 600, ["4b5177dc7371e33a", "fd1c9c25953fdb16", "3d4ba308df9ce278", "2f60db12a2b04098"]),
     (Level::Nine, 1000, ["faf1ac40d11bc9ad", "d1d245e7f5702d93", "7c81915b078fe6f9", "e7c478d4437289e5"]),
     (Level::Ten, 1500, ["24cba38647409f1e", "248d868d6254740f", "76da9ffbb7e1041f", "499ac78cff8b6507"]),
+    (Level::Eleven, 1500, ["d6a09a944b1456e7", "945ddb3207745e65", "80c0645e35e62692", "df5d5d541220293b"]),
 ];
 
 #[test]
