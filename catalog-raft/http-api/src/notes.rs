@@ -3,7 +3,7 @@
 use axum::http::HeaderMap;
 use catalog_model::{
     Line,
-    v2::{Allocation, Notes, Outcome},
+    v2::{Notes, Outcome},
 };
 use serde_json::json;
 
@@ -139,15 +139,6 @@ pub(crate) fn withdrawal_headers(decided: &Decided) -> HeaderMap {
         headers.insert("broken-kits", numbers.join(", ").parse().expect("digits and commas fit a header"));
     }
     headers
-}
-
-pub(crate) fn counted_since(Allocation { item_number, location, quantity }: &Allocation) -> json::StockWarning {
-    let detail = format!(
-        "item {item_number} was counted at {location} after this shipment: if the count included its {quantity}, they are on sale \
-         twice, so count it again"
-    );
-    let warning = warning_about(&Line { item_number: *item_number, quantity: *quantity }, "counted-since", detail);
-    json::StockWarning { location: Some(location.to_string()), ..warning }
 }
 
 pub(crate) fn count_warnings(decided: &Decided) -> Vec<json::StockWarning> {

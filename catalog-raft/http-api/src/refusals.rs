@@ -7,6 +7,7 @@ mod access;
 mod baskets;
 mod channels;
 mod declaration;
+mod doubts;
 mod items;
 mod orders;
 mod requests;
@@ -24,7 +25,7 @@ use catalog_model::v2::{Absence, Outcome, WarehouseFault, WarehouseRefusal};
 use self::declaration::{Cause, Topic};
 pub(crate) use self::subjects::item_at;
 pub use self::{
-    access::*, baskets::*, channels::*, declaration::Refusal, items::*, orders::*, requests::*, streams::*,
+    access::*, baskets::*, channels::*, declaration::Refusal, doubts::*, items::*, orders::*, requests::*, streams::*,
     temporary::*, unanswered::*, waiting_lists::*, warehouse::*,
 };
 use crate::problem::{Problem, of_row};
@@ -39,7 +40,7 @@ pub(crate) const BLOCKED: &str = "the store's operator has blocked this request,
     store. This attempt did nothing, but an earlier one may have taken effect. Do not retry it: contact the operator";
 
 /// The topics in the order of their tables in `docs/api/errors.md`.
-const TOPICS: [Topic; 10] = [
+const TOPICS: [Topic; 11] = [
     requests::TOPIC,
     access::TOPIC,
     orders::TOPIC,
@@ -48,6 +49,7 @@ const TOPICS: [Topic; 10] = [
     items::TOPIC,
     warehouse::TOPIC,
     channels::TOPIC,
+    doubts::TOPIC,
     streams::TOPIC,
     temporary::TOPIC,
 ];

@@ -10,7 +10,7 @@ use money::Currency;
 
 use crate::{
     channels::channel_filter,
-    json::{SalesDiscounts, SalesGrouping, SalesReport, SalesRow, SalesTotals},
+    json::{SalesDiscounts, SalesGrouping, SalesReport, SalesRow, SalesTotals, SalesUnmatched},
     page::{digits, parse_limit},
     problem::{Problem, bad_request},
     time::{Period, end_of, parse_calendar_period, rfc3339, start_of, to_millis},
@@ -86,9 +86,11 @@ impl SalesRequest {
             let discounted = (!sales.discounted.is_empty()).then_some(SalesDiscounts { amount: discounted });
             SalesTotals { discounted, ..SalesTotals::new(totals, refunded, corrected) }
         };
+        let unmatched = |amount| (!sales.unmatched.is_empty()).then_some(SalesUnmatched { amount });
         let period_row = |(at, (day, totals)): (usize, (&Date, &Totals))| SalesRow {
             day: (self.by == SalesGrouping::Day).then(|| day.to_string()),
             month: (self.by == SalesGrouping::Month).then(|| day.strftime("%Y-%m").to_string()),
+            unmatched: unmatched(nth(&sales.unmatched, at)),
             ..row(sums(*totals, nth(&sales.refunded, at), nth(&sales.corrected, at), nth(&sales.discounted, at)))
         };
         let item_row = |item: &ItemSales| SalesRow {
@@ -111,12 +113,10 @@ impl SalesRequest {
             zone: self.zone.iana_name().unwrap_or("UTC").to_owned(),
             by: self.by,
             rows,
-            total: sums(
-                total,
-                sales.refunded.iter().sum(),
-                sales.corrected.iter().sum(),
-                sales.discounted.iter().sum(),
-            ),
+            total: SalesTotals {
+                unmatched: unmatched(sales.unmatched.iter().sum()),
+                ..sums(total, sales.refunded.iter().sum(), sales.corrected.iter().sum(), sales.discounted.iter().sum())
+            },
             more,
             revision,
             currency: sales.currency.as_deref().map(Into::into),
@@ -130,7 +130,7 @@ fn nth<T: Copy + Default>(amounts: &[T], at: usize) -> T {
     amounts.get(at).copied().unwrap_or_default()
 }
 
-fn row(SalesTotals { sold, returned, net, refunded, corrected, discounted }: SalesTotals) -> SalesRow {
+fn row(SalesTotals { sold, returned, net, refunded, corrected, discounted, .. }: SalesTotals) -> SalesRow {
     SalesRow { sold, returned, net, refunded, corrected, discounted, ..SalesRow::default() }
 }
 

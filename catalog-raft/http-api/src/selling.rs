@@ -21,7 +21,7 @@ pub use self::{
 };
 pub(crate) use self::{
     lines::unpriced_lines,
-    parse::{check_missing, parse_optional, parse_return_and_choice},
+    parse::{check_missing, parse_optional},
 };
 use crate::{line_ids, problem::Problem, refusals::INVALID_ORDER};
 

@@ -42,8 +42,9 @@ pub fn parse_cancellation(
     content_type: Option<&str>,
     body: &[u8],
 ) -> Result<Action, Problem> {
-    let json::ShipmentCancellation { reason } = parse_optional("a cancellation", content_type, body)?;
+    let json::ShipmentCancellation { reason, restock } = parse_optional("a cancellation", content_type, body)?;
     change.cancel = true;
+    change.restock = restock;
     change.reason = text("reason", reason)?;
     Ok(Action::ChangeShipment(change))
 }

@@ -12,6 +12,7 @@ mod changes;
 mod channels;
 mod corrections;
 mod downgrade;
+mod hints;
 mod hold_release;
 mod journal;
 mod kits;

@@ -19,7 +19,7 @@ mod kept;
 mod level_nine;
 pub(crate) mod lines;
 mod matching;
-mod money;
+pub(crate) mod money;
 mod placement;
 mod shipping;
 mod stock;

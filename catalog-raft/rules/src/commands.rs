@@ -3,7 +3,7 @@
 use std::{io, sync::Arc};
 
 use catalog_model::v2::{
-    Action, Cancellation, Command, ItemPatch, MAX_REASON, Opening, Outcome, Reallocation, Refund, Return,
+    Action, Cancellation, Command, HoldPurchase, ItemPatch, MAX_REASON, Opening, Outcome, Reallocation, Refund, Return,
     ShipmentChange, StockCount, Transfer, Withdrawal, is_channel_order_id,
 };
 
@@ -11,7 +11,7 @@ use crate::{
     channels,
     context::{Context, Stop},
     erasure,
-    holds::{by_token, rules as holds},
+    holds::{by_token, purchase, rules as holds},
     idempotency::body::Body,
     items::{count, import, profile_rules, rules as items},
     level::Feature,
@@ -83,9 +83,9 @@ fn decide(context: &mut Context<'_>, command: &Command, body: &Body) -> Result<O
         Action::CountStock(count) => count::count(context, count),
         Action::Buy(purchase) => orders::buy(context, command.id, purchase, body),
         Action::Hold(hold) => holds::hold(context, command.id, hold, body),
-        Action::BuyHold { hold } => holds::buy(context, *hold, Supply::FREE, false),
-        Action::BuyHoldWith(purchase) => holds::buy(context, purchase.hold, Supply::FREE, purchase.shipped),
-        Action::BuyHoldAhead(purchase) => ahead::buy_hold_or_place(context, purchase.hold, purchase.shipped),
+        Action::BuyHold { hold } => purchase::buy(context, &HoldPurchase::new(*hold), Supply::FREE),
+        Action::BuyHoldWith(hold) => purchase::buy(context, hold, Supply::FREE),
+        Action::BuyHoldAhead(purchase) => ahead::buy_hold_or_place(context, purchase),
         Action::ExtendHold { hold, seconds } => holds::extend(context, *hold, *seconds),
         Action::ReleaseHold { hold } => holds::release(context, *hold),
         Action::Return(units) => returns::take_back(context, units, body.lines()),

@@ -53,6 +53,11 @@ impl Context<'_> {
         self.changes.level.has(feature)
     }
 
+    /// Whether the store refuses the ambiguous requests that `strict_stock` covers below feature level 12.
+    pub fn is_strict(&self) -> bool {
+        self.has(Feature::NoGuesses) || self.selling.shop.strict_stock
+    }
+
     /// Sets a live item's version to that of the current command, so that the item's row is written and watchers are
     /// notified.
     pub fn renew_version(&mut self, item_number: ItemNumber) {

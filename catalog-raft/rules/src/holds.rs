@@ -3,6 +3,7 @@
 pub(crate) mod by_token;
 pub(crate) mod held_stock;
 pub(crate) mod page;
+pub(crate) mod purchase;
 pub(crate) mod rules;
 pub(crate) mod set;
 pub(crate) mod tally;

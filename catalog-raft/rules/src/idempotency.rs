@@ -4,4 +4,5 @@ mod answer;
 pub(crate) mod body;
 pub(crate) mod dedup;
 pub(crate) mod keys;
+mod permanent;
 pub(crate) mod repeats;

@@ -59,7 +59,7 @@ pub enum Level {
     /// their items change, and when an item is withdrawn. A return moves its items' share of an earlier refund to the
     /// other items.
     Eleven = 11,
-    /// Has the rules of level 11.
+    /// A request that could mean two things is refused. The keys of writes that move stock or money are kept for ever.
     Twelve = 12,
 }
 

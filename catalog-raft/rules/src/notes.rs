@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use catalog_model::{
     ItemNumber, Line,
     outcomes::{Facts, Reveals, facts},
-    v2::{Action, NewHold, Notes, Outcome, Purchase, ShortLine, SkuLine},
+    v2::{Action, NewHold, Notes, Outcome, Purchase, ShortLine, SkuLine, WarehouseFault},
 };
 
 use crate::{
@@ -33,6 +33,9 @@ pub(crate) fn note_further_faults(context: &Context<'_>, action: &Action, outcom
 /// The SKU of the item that a refusal is about.
 pub(crate) fn sku_of_refusal(context: &Context<'_>, outcome: &Outcome) -> Option<Arc<str>> {
     let Facts { success: None, reveals: Reveals::Item(item_number) } = facts(outcome) else { return None };
+    if matches!(outcome, Outcome::WarehouseRefused(refusal) if refusal.fault == WarehouseFault::WithdrawnCommitted) {
+        return context.view.shelves.row(item_number)?.former_sku.clone();
+    }
     context.view.profiles.get(item_number)?.sku.clone()
 }
 

@@ -34,6 +34,7 @@ mod scan;
 mod seek;
 mod shelf_changes;
 mod shipments;
+mod unmatched;
 mod waiting_orders;
 
 use std::{

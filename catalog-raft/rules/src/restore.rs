@@ -174,6 +174,7 @@ impl Restore {
             Table::Places => selling.waiting.insert(rows::read_id_key(key)?, rows::read_value(value)?),
             Table::CustomerUnits => drop(rows::read_value::<u64>(value)?),
             Table::Surpluses => drop(rows::read_value::<rows::Surplus>(value)?),
+            Table::PermanentKeys => drop(rows::read_value::<rows::PermanentKey>(value)?),
         }
         if self.last_keys.insert(table, key.to_vec()).is_some_and(|last| last[..] >= *key) {
             return Err(misplaced("row", format!("{key:02x?} of {table:?}")));

@@ -27,8 +27,9 @@ pub use retention::{Retention, Stage};
 pub use stored_meta::{Meta4, Meta5, MetaBefore};
 pub use table::{Access, HashPart, Load, Table, TableSpec};
 pub use values::{
-    CustomerLimit, DedupRecord, IdempotencyKeyRecords, OrderExtras, OrderSource, Remembered, Row, StoredHold,
-    read_dedup, read_idempotency_key_id, read_idempotency_keys, read_item, read_order_id, read_orders, read_value,
+    CustomerLimit, DedupRecord, IdempotencyKeyRecords, OrderExtras, OrderSource, PermanentKey, Remembered, Row,
+    StoredHold, read_dedup, read_idempotency_key_id, read_idempotency_keys, read_item, read_order_id, read_orders,
+    read_value,
 };
 pub use waiting::{Claim, Draw, StoredList, StoredPlace, Turn};
 pub use warehouse::{Balance, Shelf, Source, StoredReport, StoredShelves, Surplus};

@@ -17,7 +17,7 @@ mod resolve;
 use std::{io, sync::Arc};
 
 use catalog_model::{
-    OrderLine,
+    Line, OrderLine,
     v2::{Allocation, Outcome, Purchase, Sourcing, Terms},
 };
 
@@ -84,6 +84,21 @@ impl Sale {
         check::stock(context, &self.units, sourcing, supply)
     }
 
+    /// Checks that the locations of `sourcing` can supply the units of a live hold, which is part of `supply`.
+    pub fn check_stock_at(
+        &self,
+        context: &Context<'_>,
+        sourcing: &Sourcing,
+        supply: Supply<'_>,
+    ) -> Result<(), Outcome> {
+        let shortage = |line: &Line| {
+            let item_number = line.item_number;
+            let Some(item) = context.view.item(item_number) else { return Some(Outcome::NoSuchItem { item_number }) };
+            check::shortage(context, item, line.quantity, Some(sourcing), supply)
+        };
+        self.units.iter().find_map(shortage).map_or(Ok(()), Err)
+    }
+
     pub fn check_limits(&self, context: &Context<'_>, customer: Option<&str>, supply: Supply<'_>) -> Result<(), Stop> {
         if context.selling.limits.is_empty() {
             return Ok(());
@@ -103,6 +118,7 @@ impl Sale {
     ) -> Result<(), Outcome> {
         self.from = context.allocate(&self.units, sourcing, supply)?;
         if is_shipped {
+            context.check_handover(&self.units, sourcing)?;
             context.check_real_units(&self.units, &self.from, sourcing, supply)?;
         }
         Ok(())

@@ -22,7 +22,8 @@
 //! # Invariants
 //!
 //! - After each command, a location that owes units has no free units. So no new sale gets a unit that is owed.
-//! - Only a channel order, a count, a cancelled promise or the start of tracking can raise the owed units.
+//! - Only a channel order, a count, a cancelled promise or shipment, or the start of tracking can raise the owed
+//!   units.
 //! - Each change of owed or promised units is an entry in the journal.
 //! - The stored figures, the movements and the journal of a command agree, or the replica halts: see [`books`].
 

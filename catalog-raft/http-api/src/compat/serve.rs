@@ -4,7 +4,7 @@ use axum::{
     http::{Method, StatusCode},
     response::Response,
 };
-use catalog_model::v2::{Outcome, stored::OrderForm};
+use catalog_model::v2::{Action, Outcome, stored::OrderForm};
 
 use super::{Operation, command_action, error_body, methods_of, parse_get, parse_post, write_body};
 use crate::{
@@ -27,9 +27,12 @@ pub async fn operation_of(call: &mut Call) -> Result<Operation, Refused> {
 
 /// Submits an operation that writes, and builds the response.
 pub async fn write(call: &Call, operation: &Operation) -> Result<Response, Refused> {
-    let action = command_action(operation).ok_or_else(Refused::not_found)?;
+    let mut action = command_action(operation).ok_or_else(Refused::not_found)?.into();
+    if let Action::ChangeItem(patch) = &mut action {
+        patch.presumes_arrival = patch.add_quantity.is_some_and(|change| change > 0);
+    }
     let key = call.key()?;
-    let decided = call.backend.write(action.into(), &key, call.author(), call.deadline()).await;
+    let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;
     let placed = decided.map_err(|why| Refused::from(not_placed(&why, &key)).with(IDEMPOTENCY_KEY, &key.text))?;
     let (status, body) = match placed.answer.outcome.plain() {
         // `write_body` takes the stored encoding of an outcome, which has no variant for a refusal about a kit.

@@ -30,6 +30,9 @@ pub fn parse_count(item_number: ItemNumber, body: &[u8]) -> Result<Action, Probl
         if_on_shelf: body.if_on_shelf,
         location: body.location,
         without_committed: body.without_committed,
+        overwrite: body.overwrite,
+        tracked: body.tracked,
+        without_withdrawn: body.without_withdrawn,
         ..json::StockRow::default()
     };
     check_shape(&count)?;
@@ -41,13 +44,20 @@ fn check_shape(count: &json::StockRow) -> Result<(), Problem> {
         Err(bad_request("without_committed needs on_hand: add on_hand, or leave without_committed out"))
     } else if count.add_quantity.is_some() {
         let is_count =
-            [&count.on_hand, &count.on_shelf, &count.if_on_hand, &count.if_on_shelf].iter().any(|it| it.is_some());
+            [&count.on_hand, &count.on_shelf, &count.if_on_hand, &count.if_on_shelf].iter().any(|it| it.is_some())
+                || [count.overwrite, count.tracked, count.without_withdrawn].contains(&Some(true));
         if is_count { Err(bad_request("give either add_quantity or a count with its condition")) } else { Ok(()) }
     } else if count.on_hand.is_some() == count.on_shelf.is_some() {
         Err(bad_request("give either on_hand or on_shelf"))
+    } else if count.overwrite == Some(true) && has_condition(count) {
+        Err(bad_request("give either overwrite or a condition (if_on_hand, if_on_shelf)"))
     } else {
         Ok(())
     }
+}
+
+fn has_condition(count: &json::StockRow) -> bool {
+    count.if_on_hand.is_some() || count.if_on_shelf.is_some()
 }
 
 /// Parses a [`json::StockBatch`].
@@ -55,13 +65,16 @@ fn check_shape(count: &json::StockRow) -> Result<(), Problem> {
 /// # Errors
 /// 413 or 400 if the body is malformed. 422 if rows are invalid, with a list of those rows.
 pub fn parse_counts(body: &[u8]) -> Result<Action, Problem> {
-    let json::StockBatch { counts, end_holds, reason, accept_shortage } =
+    let json::StockBatch { mut counts, end_holds, reason, accept_shortage, overwrite } =
         parse("a batch of stock counts", MAX_BATCH_BODY, body)?;
     if let Some(index) = counts.iter().position(|count| count.item_number.is_some() == count.sku.is_some()) {
         return Err(of_row(index, bad_request("give either item_number or sku")));
     }
     for (index, count) in counts.iter().enumerate() {
         check_shape(count).map_err(|problem| of_row(index, problem))?;
+    }
+    for count in counts.iter_mut().filter(|count| count.add_quantity.is_none() && !has_condition(count)) {
+        count.overwrite = count.overwrite.or(overwrite);
     }
     let check = |_, count: json::StockRow| {
         count.sku.as_ref().map_or(Ok(()), |sku| check_identifier("sku", sku)).map_err(invalid)?;
@@ -84,6 +97,9 @@ fn row(item_number: ItemNumber, count: json::StockRow) -> Result<CountRow, Probl
     row.sku = count.sku.map(Into::into);
     row.is_shelf = on_shelf.is_some();
     row.without_committed = count.without_committed == Some(true);
+    row.overwrite = count.overwrite == Some(true);
+    row.tracked = count.tracked == Some(true);
+    row.without_withdrawn = count.without_withdrawn == Some(true);
     row.location = optional_code(count.location.as_deref())?;
     row.add_quantity = count.add_quantity.map(|by| by.check_signed("add_quantity")).transpose().map_err(invalid)?;
     (row.promised, row.arrived) = check_promise(row.add_quantity, count.promised, count.arrived)?;

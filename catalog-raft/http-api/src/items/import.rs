@@ -61,6 +61,7 @@ fn item_of(item_number: Option<ItemNumber>, row: ImportRow) -> Result<NewItem, P
     item.per_customer = row.per_customer.map(nullable_limit).transpose()?;
     item.profile = check_profile(profile)?;
     item.elsewhere = first_stock(row.locations)?;
+    item.without_withdrawn = row.without_withdrawn == Some(true);
     item.if_unchanged = if_unchanged(row.if_unchanged)?;
     Ok(item)
 }

@@ -49,6 +49,7 @@ fn new_item(body: json::NewItem) -> Result<NewItem, Problem> {
     item.per_customer = body.per_customer.map(|limit| in_range("per_customer", &limit, 1).map(Some)).transpose()?;
     item.profile = profile;
     item.elsewhere = first_stock(body.locations)?;
+    item.without_withdrawn = body.without_withdrawn == Some(true);
     Ok(item)
 }
 

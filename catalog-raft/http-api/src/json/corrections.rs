@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{ReturnLine, schema};
-use crate::object::optional_objects;
+use crate::object::objects_or_empty;
 
 /// A change of a shipment's reference.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -28,6 +28,10 @@ pub struct ShipmentCancellation {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reason>)]
     pub reason: Option<String>,
+    /// Whether the units are added to the shelf. Send false if a stock count has already included them, or if nobody
+    /// knows: the order then takes them from the free units. Required if a count has found a surplus since the shipment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restock: Option<bool>,
 }
 
 /// A request to ship units of an order from a different location.
@@ -42,8 +46,8 @@ pub struct NewReallocation {
     #[schema(value_type = Option<schema::LocationCode>)]
     pub from: Option<String>,
     /// The units to move. The default is all unshipped units of the order that are not already at `to`.
-    #[serde(default, deserialize_with = "optional_objects", skip_serializing_if = "Option::is_none")]
-    #[schema(min_items = 1, max_items = 100)]
+    #[serde(default, deserialize_with = "objects_or_empty", skip_serializing_if = "Option::is_none")]
+    #[schema(min_items = 1, max_items = 100, nullable = false)]
     pub lines: Option<Vec<ReturnLine>>,
     /// Whether the units at the old location can be sold again. Send false if they are missing or damaged.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -54,7 +58,7 @@ pub struct NewReallocation {
     #[schema(value_type = Option<schema::Reason>)]
     pub reason: Option<String>,
     /// With `"restock": false`, if the old location owes units: true if the units were not found, and false if they are
-    /// damaged and must be removed from the shelf. If omitted, the units are assumed to be missing.
+    /// damaged and must be removed from the shelf. Required if both are possible.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missing: Option<bool>,
 }

@@ -21,6 +21,11 @@ pub struct HoldPurchase {
     /// If true, the units count as shipped immediately, as in a sale at a till.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shipped: Option<bool>,
+    /// With `shipped`: the locations at which the units are handed over, in order of preference. Required if the hold
+    /// names none, and an item is on the shelves of several locations that sell always.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<schema::LocationCode>>, min_items = 1, max_items = 100)]
+    pub locations: Option<Vec<String>>,
 }
 
 /// A reservation of units for a customer, or the customer's entry in the waiting list for those units.

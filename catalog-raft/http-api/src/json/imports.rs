@@ -41,7 +41,7 @@ with_profile! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Topic>)]
         pub topic: Option<String>,
-        /// The price of one unit. A new item without a price is not on sale.
+        /// The price of one unit. A new item without a price is not on sale, and goes on sale only with one.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Number>)]
         pub cost: Option<Integer>,
@@ -60,6 +60,10 @@ with_profile! {
         /// Applies the batch only if this row's item exists and still has these values.
         #[serde(default, deserialize_with = "optional_object", skip_serializing_if = "Option::is_none")]
         pub if_unchanged: Option<Box<ItemValues>>,
+        /// Confirms that the initial stock leaves out the sold and held units of a withdrawn item that had the same SKU.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schema(default = false)]
+        pub without_withdrawn: Option<bool>,
     }
 }
 

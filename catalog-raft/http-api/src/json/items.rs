@@ -179,6 +179,10 @@ with_profile! {
         #[serde(default, deserialize_with = "optional_objects", skip_serializing_if = "Option::is_none")]
         #[schema(max_items = 99)]
         pub locations: Option<Vec<UnitsAt>>,
+        /// Confirms that the initial stock leaves out the sold and held units of a withdrawn item that had the same SKU.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schema(default = false)]
+        pub without_withdrawn: Option<bool>,
     }
 }
 
@@ -227,9 +231,8 @@ with_profile! {
         /// `add_quantity` then takes back promised units that are still unsold.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub promised: Option<bool>,
-        /// Whether the units of `add_quantity` are a delivery of units that were promised earlier. If the item has
-        /// promised units and this field is omitted, the store assumes true, or refuses the request if the shop has
-        /// `strict_stock`.
+        /// Whether the units of `add_quantity` are a delivery of units that were promised earlier. Required while
+        /// units are promised.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub arrived: Option<bool>,
         /// With `promised` and a negative `add_quantity`: also takes back promised units that are already sold or held.

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{ReturnLine, UnitsOfItem, schema};
-use crate::object::{objects, optional_objects};
+use crate::object::{objects, objects_or_empty};
 
 /// A request to move free units from one location to another.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -47,8 +47,8 @@ pub struct Transfer {
 #[serde(deny_unknown_fields)]
 pub struct NewShipment {
     /// The units to ship. The default is all units of the order that are left to ship.
-    #[serde(default, deserialize_with = "optional_objects", skip_serializing_if = "Option::is_none")]
-    #[schema(min_items = 1, max_items = 100)]
+    #[serde(default, deserialize_with = "objects_or_empty", skip_serializing_if = "Option::is_none")]
+    #[schema(min_items = 1, max_items = 100, nullable = false)]
     pub lines: Option<Vec<ReturnLine>>,
     /// The location from which the units are shipped. If the order's units are committed at another location, they are
     /// freed there, and free units at this location are used instead.

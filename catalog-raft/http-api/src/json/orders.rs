@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 use super::{
     BasketLine, Fulfilment, Integer, Options, ReportedOrder, Shipment, StockWarning, UnitsAt, UnitsToShip, schema,
 };
-use crate::object::optional_objects;
+use crate::object::objects_or_empty;
 
 /// A line of a new order or hold.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -213,12 +213,12 @@ pub struct UnitsOfItem {
 #[serde(deny_unknown_fields)]
 pub struct NewReturn {
     /// The units to return. The default is all units of the order that have not been returned yet.
-    #[serde(default, deserialize_with = "optional_objects", skip_serializing_if = "Option::is_none")]
-    #[schema(min_items = 1, max_items = 100)]
+    #[serde(default, deserialize_with = "objects_or_empty", skip_serializing_if = "Option::is_none")]
+    #[schema(min_items = 1, max_items = 100, nullable = false)]
     pub lines: Option<Vec<ReturnLine>>,
-    /// Whether the returned units can be sold again.
+    /// Whether the returned units are added to the stock. If omitted, they are, unless a count has found a surplus
+    /// since they were shipped. The field is then required: send false if that count included them, or if nobody knows.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(default = true)]
     pub restock: Option<bool>,
     /// The reason for the request, which is recorded in the journal.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -229,10 +229,9 @@ pub struct NewReturn {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::LocationCode>)]
     pub location: Option<String>,
-    /// If true, only units that have not been shipped are returned. Otherwise shipped units are returned first; send
-    /// false to confirm that you intend this.
+    /// If true, only units that have not been shipped are returned. If false, shipped units are returned first.
+    /// Required if the return could mean either.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(default = false)]
     pub unshipped: Option<bool>,
     /// Applies the return only if the order's `returned` quantities add up to this number. This prevents an outdated
     /// form from returning units twice.
@@ -240,8 +239,7 @@ pub struct NewReturn {
     #[schema(value_type = Option<schema::Number>)]
     pub if_returned: Option<Integer>,
     /// With `"restock": false`, for unshipped units at a location that owes units: true if the units were not found,
-    /// and false if they are damaged and must be removed from the shelf. If omitted, the units are assumed to be
-    /// missing.
+    /// and false if they are damaged and must be removed from the shelf. Required if both are possible.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missing: Option<bool>,
 }
@@ -280,8 +278,8 @@ pub struct Cancellation {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reason>)]
     pub reason: Option<String>,
-    /// Whether the order's shipped units are back on the shelf. If omitted, they are assumed to be back, or the request
-    /// is refused if the shop has `strict_stock`.
+    /// Whether the order's shipped units are back on the shelf. Required if the shop has shipments and units were
+    /// shipped. Also required if a count has found a surplus since they left: send false if that count included them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restock_shipped: Option<bool>,
 }

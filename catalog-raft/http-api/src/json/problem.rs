@@ -139,13 +139,13 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub committed: Option<u64>,
-    /// With `cancellation-unclear`: the units that were shipped and have not come back. With `shipments-changed`: all
-    /// that were shipped.
+    /// With `cancellation-unclear`: the units that were shipped and have not come back. With `return-unclear` and
+    /// `counted-since`: the shipped units in question. With `shipments-changed`: all that were shipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub shipped: Option<u64>,
     /// The units on the shelf, including sold ones that are not shipped: as counted with `below-committed`, and as the
-    /// store has them with `stock-changed`.
+    /// store has them with `stock-changed` and `condition-needed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub on_shelf: Option<u64>,
@@ -157,6 +157,10 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub promised: Option<u64>,
+    /// With `loss-unclear`: the units that the location owes, because they are sold but missing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub owed: Option<u64>,
     /// With `returns-changed`: the units of the order that have been taken back.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]

@@ -101,6 +101,11 @@ pub struct SalesRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub discounted: Option<SalesDiscounts>,
+    /// The money in sales channels' orders whose lines match no item. It is in no other figure. Present if the period
+    /// has any, but never in the row of an item.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub unmatched: Option<SalesUnmatched>,
 }
 
 /// The totals of a sales report over its whole period.
@@ -125,6 +130,11 @@ pub struct SalesTotals {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub discounted: Option<SalesDiscounts>,
+    /// The money in sales channels' orders whose lines match no item. It is in no other figure. Present if the period
+    /// has any, but never in the row of an item.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub unmatched: Option<SalesUnmatched>,
 }
 
 /// A number of units and their value. Net values can be negative.
@@ -163,6 +173,15 @@ pub struct SalesDiscounts {
     pub amount: i128,
 }
 
+/// The sum of the reported lines that match no item. They count on the day of their order's first report.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SalesUnmatched {
+    /// The lines' amounts in the newest versions of their orders, less what was returned or cancelled, in minor units
+    /// of the currency.
+    #[schema(value_type = i64)]
+    pub amount: i128,
+}
+
 impl SalesTotals {
     /// Computes the net sales. `refunded` is `None` if the report has no refunds, and `corrected` is `None` if it has
     /// no corrections.
@@ -175,6 +194,6 @@ impl SalesTotals {
         let amount = sold.amount - paid_back + corrected.unwrap_or(0);
         let net = SalesSum { units: sold.units - returned.units, amount };
         let corrected = corrected.map(|amount| SalesCorrections { amount });
-        Self { sold, returned, net, refunded, corrected, discounted: None }
+        Self { sold, returned, net, refunded, corrected, discounted: None, unmatched: None }
     }
 }

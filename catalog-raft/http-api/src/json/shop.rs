@@ -41,8 +41,8 @@ pub struct Shop {
     /// file).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub image_origins: Vec<String>,
-    /// True if ambiguous requests get 409 instead of a warning. A request is ambiguous if it does not say where sold
-    /// units are, or at which price a returned unit was sold.
+    /// A setting of release 1.5.0, which has no effect once the upgrade from that release is finished: the store then
+    /// always refuses ambiguous requests.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub strict_stock: Option<bool>,
@@ -61,7 +61,7 @@ pub struct ShopChange {
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Identifier>)]
     pub name: Option<Option<String>>,
-    /// The ISO 4217 code of the new currency. Existing prices are not converted.
+    /// The ISO 4217 code of the new currency. Changing or removing a currency needs `keep_prices`.
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, pattern = "^[A-Za-z]{3}$")]
     pub currency: Option<Option<String>>,
@@ -73,8 +73,8 @@ pub struct ShopChange {
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub low_stock: Option<Option<Integer>>,
-    /// If true, the store refuses requests that do not say where sold units are, or at which price a returned unit was
-    /// sold. Turn this on together with `shipments`.
+    /// A setting of release 1.5.0. Once the upgrade from that release is finished, true changes nothing, and false gets
+    /// 422.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub strict_stock: Option<bool>,
     /// Erases the personal data of orders older than this many days: immediately, and again every day. Setting a number
@@ -86,6 +86,10 @@ pub struct ShopChange {
     /// a `preview` of what would be erased.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub confirm_erasure: Option<bool>,
+    /// Confirms that every item keeps its `cost` as a number, which then counts in the new currency.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = false)]
+    pub keep_prices: Option<bool>,
 }
 
 impl From<&v2::Shop> for Shop {
@@ -119,6 +123,7 @@ impl From<&v2::ShopPatch> for ShopChange {
             strict_stock: patch.strict_stock,
             erase_after_days: patch.erase_after_days.map(|to| to.map(|days| u64::from(days).into())),
             confirm_erasure: None,
+            keep_prices: patch.keep_prices.then_some(true),
         }
     }
 }

@@ -132,7 +132,7 @@ pub struct StockCount {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::BuyerText>)]
     pub reason: Option<String>,
-    /// Confirms that `on_hand` leaves out the units that are sold and not shipped.
+    /// Confirms that `on_hand` leaves out the units that are sold and not shipped. Required if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub without_committed: Option<bool>,
     /// If the count is lower than the sold and held units, records the shortage as `owed` instead of refusing the
@@ -140,6 +140,20 @@ pub struct StockCount {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = false)]
     pub accept_shortage: Option<bool>,
+    /// Applies the count whatever has happened since the units were counted. A count needs either this or a condition:
+    /// `if_on_hand` for `on_hand`, and `if_on_shelf` for `on_shelf`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = false)]
+    pub overwrite: Option<bool>,
+    /// Turns the tracking of the item's stock on, starting from this count. One request must count every location at
+    /// which the item has units.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = false)]
+    pub tracked: Option<bool>,
+    /// Confirms that the count leaves out the sold and held units of a withdrawn item that had the same SKU.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = false)]
+    pub without_withdrawn: Option<bool>,
 }
 
 /// Stock counts or adjustments for many items.
@@ -163,6 +177,10 @@ pub struct StockBatch {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = false)]
     pub accept_shortage: Option<bool>,
+    /// Sets `overwrite` for each count that has no condition.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = false)]
+    pub overwrite: Option<bool>,
 }
 
 /// A row in a batch of stock counts.
@@ -201,17 +219,31 @@ pub struct StockRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::QuantityChange>)]
     pub add_quantity: Option<Integer>,
-    /// Confirms that `on_hand` leaves out the units that are sold and not shipped.
+    /// Confirms that `on_hand` leaves out the units that are sold and not shipped. Required if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub without_committed: Option<bool>,
     /// If true, the units of `add_quantity` will arrive later, but can be sold now as preorders. A negative
     /// `add_quantity` then takes back promised units that are still unsold.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub promised: Option<bool>,
-    /// Whether the units of `add_quantity` are a delivery of units that were promised earlier. If the item has promised
-    /// units and this field is omitted, the store assumes true, or refuses the request if the shop has `strict_stock`.
+    /// Whether the units of `add_quantity` are a delivery of units that were promised earlier. Required while units are
+    /// promised.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub arrived: Option<bool>,
+    /// Applies the count whatever has happened since the units were counted. A count needs either this or a condition:
+    /// `if_on_hand` for `on_hand`, and `if_on_shelf` for `on_shelf`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = false)]
+    pub overwrite: Option<bool>,
+    /// Turns the tracking of the item's stock on, starting from this count. One request must count every location at
+    /// which the item has units.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = false)]
+    pub tracked: Option<bool>,
+    /// Confirms that the count leaves out the sold and held units of a withdrawn item that had the same SKU.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = false)]
+    pub without_withdrawn: Option<bool>,
 }
 
 /// The result of a batch of stock counts.

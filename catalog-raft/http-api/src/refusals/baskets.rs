@@ -39,19 +39,6 @@ refusals! {
             item in a return";
     }
 
-    PRICE_UNCLEAR = 409 "price-unclear" {
-        operations: "returnUnits",
-        meaning: "With `strict_stock`: a return names only `item_number`, which was sold at different prices or partly \
-            refunded.",
-        remedy: "Name the [`line`](returns.md#return-by-line).",
-        catalogctl: "item {item_number} was sold at different prices, and nothing was done: find its line with \
-            catalogctl orders ORDER, and give line:ID in place of the item, or line:ID part={item_number} for a part \
-            of a kit, with a new --key if you gave one",
-        (Basket(BasketFault::ReturnUnclear, refusal)) => []
-            "{} was sold at different prices or partly refunded, and nothing was done: name the line of the order's \
-            basket that comes back", item(refusal);
-    }
-
     REFUND_TOO_LARGE = 409 "refund-too-large" {
         operations: "refundOrder",
         meaning: "Only the amount `left` of the order, or of its `line`, has not been paid back.",

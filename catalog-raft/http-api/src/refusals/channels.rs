@@ -68,15 +68,4 @@ refusals! {
             "promised units: {promised}; they need shipments and a tracked item that ships, so record their arrival or \
             take the promise back first";
     }
-
-    DELIVERY_UNCLEAR = 409 "delivery-unclear" {
-        operations: "changeItem countStocks",
-        meaning: "With `strict_stock`: units are `promised`, and the delivery does not say whether it brings them.",
-        remedy: "Send `arrived`, true or false.",
-        catalogctl: "item {item_number} has {promised} promised, and nothing was done: say with --arrived yes or no \
-            whether this delivery brings those units, and use a new --key if you gave one",
-        (Warehouse(WarehouseFault::DeliveryUnclear, refusal)) => [promised = refusal.units]
-            "{} has {promised} promised, and nothing was done: say in arrived whether this delivery brings those \
-            units", item_at(refusal);
-    }
 }

@@ -2,7 +2,10 @@
 
 use catalog_model::{
     MAX_NUMBER,
-    v2::{BasketFault, ITEM_CHANGED, MAX_ATTRIBUTE_BYTES, MAX_NAMED_TEXTS, Outcome, RowFault, WebhookFault},
+    v2::{
+        BasketFault, ITEM_CHANGED, MAX_ATTRIBUTE_BYTES, MAX_NAMED_TEXTS, Outcome, RowFault, WarehouseFault,
+        WebhookFault,
+    },
 };
 
 use super::{BLOCKED, declaration::refusals, subjects::item};
@@ -106,6 +109,8 @@ refusals! {
         meaning: "Another value of the request is not allowed.",
         remedy: "Correct the value that `detail` names.",
         (Row(RowFault::Repeats(row))) => [] "row {row} has the same item, sku or source_id: merge the two rows";
+        (Warehouse(WarehouseFault::AlwaysStrict, _)) => []
+            "the store always refuses ambiguous requests, and nothing was done: leave strict_stock out";
         (Webhook(WebhookFault::OtherSource)) => []
             "a subscription cannot change between {ITEM_CHANGED} and the journal's types: add another subscription";
         (Plain(Outcome::Invalid | Outcome::Unrecognized(_))) => []

@@ -69,36 +69,6 @@ refusals! {
             that have left, or send accept_shortage to record the missing units as owed", item_at(refusal);
     }
 
-    COUNT_UNCLEAR = 409 "count-unclear" {
-        operations: "countStock countStocks",
-        meaning: "A count gives `on_hand` where units are committed (with \
-            [`strict_stock`](warehouse.md#unclear-requests)) or promised.",
-        remedy: "Send all that lies on the shelf as `on_shelf`.",
-        catalogctl: "item {item_number} has {promised} promised, and nothing was done: count the shelf, with set-stock \
-            --on-shelf or import --count on-shelf",
-        catalogctl: "item {item_number} has {committed} sold and not shipped, and nothing was done: say whether your \
-            count includes them, with set-stock --on-shelf or --without-committed, or import --count, and with a new \
-            --key if you gave one",
-        (Warehouse(WarehouseFault::CountUnclear, refusal)) => [committed = refusal.units]
-            "{} has {committed} sold and not shipped, and nothing was done: send on_shelf if the count includes those \
-            units, or add without_committed if it does not", item_at(refusal);
-        (Warehouse(WarehouseFault::CountWithPromise, refusal)) => [promised = refusal.units]
-            "{} has {promised} promised, which on_hand includes, and nothing was done: send the units that are \
-            physically there as on_shelf", item_at(refusal);
-    }
-
-    CANCELLATION_UNCLEAR = 409 "cancellation-unclear" {
-        operations: "cancelOrder",
-        meaning: "With `strict_stock`: the order has `shipped` units, and the cancellation does not say whether they \
-            are back.",
-        remedy: "Send `restock_shipped`, true or false.",
-        catalogctl: "the order has {shipped} shipped, and nothing was done: add --restock-shipped yes if they are back \
-            on the shelf, or no",
-        (Warehouse(WarehouseFault::CancellationUnclear, refusal)) => [shipped = refusal.units]
-            "the order has {shipped} shipped, and nothing was done: say in restock_shipped whether those units are \
-            back on the shelf";
-    }
-
     SHIPMENT_RETURNED = 409 "shipment-returned" {
         operations: "cancelShipment",
         meaning: "Units of the shipment were returned, so the shipment cannot be cancelled.",

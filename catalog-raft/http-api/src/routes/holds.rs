@@ -13,9 +13,10 @@ use crate::{
     backend::{Read, request::Call},
     body::{MAX_BODY, check_identifier, parse},
     json::{Hold, HoldChange, HoldPage, HoldPurchase, HoldState, NewHold, Order},
+    locations::sourcing,
     openapi::parameters::*,
     page::{parse_customer, parse_hold_query, parse_number, parse_reference},
-    problem::{Problem, bad_request},
+    problem::{Problem, bad_request, invalid},
     refusals::absent_hold,
     response::{self, Handled, Refused},
     selling,
@@ -174,14 +175,19 @@ async fn release(call: Call) -> Handled {
 #[utoipa::path(
     post, path = "/v1/holds/{id}/order", operation_id = "buyHold", tag = "holds",
     params(HoldId, Ahead),
-    request_body(content = Option<HoldPurchase>, example = json!({"shipped": false})),
+    request_body(content = Option<HoldPurchase>, example = json!({"shipped": true, "locations": ["main"]})),
     responses((status = 201, description = "The order. A retry shows its current `state`.", body = Order)),
 )]
 async fn buy(mut call: Call) -> Handled {
     let mut purchase = v2::HoldPurchase::new(call.id()?);
     let body = call.body().await?;
     if !body.trim_ascii().is_empty() {
-        purchase.shipped = parse::<HoldPurchase>("a purchase of a hold", MAX_BODY, &body)?.shipped == Some(true);
+        let HoldPurchase { shipped, locations } = parse("a purchase of a hold", MAX_BODY, &body)?;
+        purchase.shipped = shipped == Some(true);
+        purchase.locations = sourcing(locations, None).map_err(invalid)?.unwrap_or_default().locations;
+    }
+    if !purchase.shipped && !purchase.locations.is_empty() {
+        return Err(invalid("locations needs shipped: add it, or reallocate the order after buying the hold").into());
     }
     let action = match (call.flag("ahead")?, purchase.shipped) {
         (true, _) => Action::BuyHoldAhead(purchase),

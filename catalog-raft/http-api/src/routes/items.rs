@@ -137,6 +137,7 @@ async fn get(call: Call) -> Handled {
         "sku": "PAXOS-PB", "barcode": "0012345678905", "product": "paxos", "options": {"Binding": "Paperback"},
         "source_id": "4711", "attributes": {"vendor": "Ada"}, "tracked": true, "requires_shipping": true, "on_sale": true,
         "opens_at": "2030-12-01T09:00:00Z", "locations": [{"location": "berlin", "quantity": 2}], "parts": null,
+        "without_withdrawn": false,
     })),
     responses((status = 201, description = "The new item.", body = Item, headers(("ETag")))),
 )]
@@ -157,7 +158,7 @@ async fn add(mut call: Call) -> Handled {
         "item_number": 101, "title": "Chains", "topic": "Replication", "cost": 15, "quantity": 5, "per_customer": 2,
         "sku": "CHAINS-PB", "barcode": "0012345678912", "product": "chains", "options": {"Binding": "Paperback"},
         "source_id": "4712", "attributes": {"vendor": "Ada"}, "tracked": true, "requires_shipping": true, "on_sale": true, "opens_at": null,
-        "locations": [{"location": "berlin", "quantity": 2}], "parts": null, "if_unchanged": null,
+        "locations": [{"location": "berlin", "quantity": 2}], "parts": null, "if_unchanged": null, "without_withdrawn": false,
     }]})),
     responses((status = 200, description = "All rows were applied, at one revision.", body = Imported)),
 )]

@@ -162,7 +162,9 @@ async fn return_units(mut call: Call) -> Handled {
     let id = call.id()?;
     let key = call.key()?;
     let body = call.body().await?;
-    let (action, is_clear) = selling::parse_return_and_choice(id, call.content_type(), &body)?;
+    let action = selling::parse_return(id, call.content_type(), &body)?;
+    // A store at feature level 11 never sees `"unshipped": false`, and warns although the request was clear.
+    let is_clear = matches!(&action, Action::Return(units) if units.shipped);
     call.write_with_warnings(action, Some(&key), |answer, mut warnings| {
         if is_clear {
             warnings.retain(|warning| warning.code != RETURN_UNCLEAR);

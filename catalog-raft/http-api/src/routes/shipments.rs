@@ -8,11 +8,9 @@ use super::{
     submit::{Draft, ok},
 };
 use crate::{
-    backend::{Read, ReadOptions, request::Call},
+    backend::{Read, request::Call},
     body::MAX_BODY,
-    journal::read_page,
     json::{NewReallocation, NewShipment, Order, ShipmentCancellation, ShipmentChange, ShipmentList, StockWarning},
-    notes,
     openapi::parameters::*,
     page::digits,
     problem::Problem,
@@ -101,49 +99,17 @@ async fn change(mut call: Call) -> Handled {
 
 /// Cancels a shipment
 ///
-/// The shipment's units return to the location that they left, and must be shipped again. They do not go on sale. The
-/// warning `counted-since` means that a stock count since the shipment may already have included these units.
+/// The shipment's units return to the location that they left, and must be shipped again. They do not go on sale. If
+/// a stock count has found a surplus since the shipment, `restock` must say whether that count included these units.
 #[utoipa::path(
     post, path = "/v1/orders/{id}/shipments/{shipment}/cancel", operation_id = "cancelShipment", tag = "warehouse",
     params(OrderId, ShipmentId, IdempotencyKey),
-    request_body(content = Option<ShipmentCancellation>, example = json!({"reason": "Wrong order"})),
+    request_body(content = Option<ShipmentCancellation>, example = json!({"reason": "Wrong order", "restock": null})),
     responses((status = 200, description = "The order as it is now.", body = Order)),
 )]
 async fn cancel(mut call: Call) -> Handled {
     let body = call.body().await?;
-    let change = named(&call)?;
-    let key = call.key()?;
-    let id = change.shipment;
-    let action = parse_cancellation(change, call.content_type(), &body)?;
-    let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;
-    let mut warnings = Vec::new();
-    if let Ok(placed) = &decided
-        && let Outcome::Shipped(order) = placed.answer.outcome.plain()
-        && let Some(record) =
-            order.shipping.iter().flat_map(|shipping| &shipping.shipments).find(|record| record.id == id)
-    {
-        warnings = counted_since(&call, record, placed.answer.version.revision).await;
-    }
-    Ok(call.write_response(decided, Some(&key), |answer| order_with(answer, warnings)))
-}
-
-/// Returns a warning for each line of a shipment whose item was counted at that location after the shipment was made. A
-/// line gets no warning if the journal cannot be read.
-async fn counted_since(call: &Call, record: &v2::ShipmentRecord, min_revision: u64) -> Vec<StockWarning> {
-    let warning = async |units: &v2::Allocation| {
-        let mut query = v2::JournalQuery::new(None, 1, true);
-        query.item = Some(units.item_number);
-        query.location = Some(units.location.clone());
-        query.kinds = vec![v2::EntryKind::Count];
-        let options = ReadOptions { linearizable: false, min_revision };
-        let (page, _) = read_page(&*call.backend, &query, options, call.deadline()).await.ok()?;
-        (page.entries.first()?.time_ms >= record.time_ms?).then(|| notes::counted_since(units))
-    };
-    let mut warnings = Vec::new();
-    for units in &record.lines {
-        warnings.extend(warning(units).await);
-    }
-    warnings
+    call.write(parse_cancellation(named(&call)?, call.content_type(), &body)?, Some(&call.key()?), order).await
 }
 
 /// Moves unshipped units of an order to another location: all listed units or none

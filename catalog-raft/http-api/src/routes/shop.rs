@@ -36,14 +36,14 @@ async fn get(call: Call) -> Handled {
 
 /// Changes the settings of the shop
 ///
-/// Changing the currency converts no prices: a `cost` of 1250 means 12.50 in EUR, and 1250 in JPY. Orders and holds
-/// keep the currency in which they were made.
+/// Changing the currency converts no prices: a `cost` of 1250 means 12.50 in EUR, and 1250 in JPY. So it needs
+/// `keep_prices`. Orders and holds keep the currency in which they were made.
 #[utoipa::path(
     patch, path = "/v1/shop", operation_id = "changeShop", tag = "items",
     params(IdempotencyKey),
     request_body(content = ShopChange, example = json!({
-        "name": "Ada's Books", "currency": "EUR", "shipments": false, "strict_stock": false, "low_stock": 2,
-        "erase_after_days": null, "confirm_erasure": false,
+        "name": "Ada's Books", "currency": "EUR", "shipments": false, "strict_stock": true, "low_stock": 2,
+        "erase_after_days": null, "confirm_erasure": false, "keep_prices": true,
     })),
     responses((status = 200, description = "The settings after the change.", body = Shop)),
 )]
@@ -88,9 +88,8 @@ fn patch_of(change: ShopChange) -> Result<ShopPatch, Problem> {
     let days = |days: Integer| retention::check_days(days.at_least(1)).map_err(invalid);
     patch.erase_after_days = change.erase_after_days.map(|to| to.map(days).transpose()).transpose()?;
     if patch == ShopPatch::default() {
-        return Err(bad_request(
-            "nothing to change: give name, currency, shipments, strict_stock, low_stock or erase_after_days",
-        ));
+        return Err(bad_request("nothing to change: give name, currency, shipments, low_stock or erase_after_days"));
     }
+    patch.keep_prices = change.keep_prices == Some(true);
     Ok(patch)
 }

@@ -128,13 +128,14 @@ async fn committed_orders(call: &Call, refusal: &WarehouseRefusal, min_revision:
 /// Sets the stock of an item to a counted number
 ///
 /// The count includes held units, and the remaining units become available. `on_shelf` also includes units that are
-/// sold but not yet shipped.
+/// sold but not yet shipped. A count states what it expects, with `if_on_hand` or `if_on_shelf`, so that it undoes no
+/// sale that was made meanwhile. Otherwise it needs `overwrite`.
 #[utoipa::path(
     put, path = "/v1/items/{n}/stock", operation_id = "countStock", tag = "items",
     params(ItemNumber, IdempotencyKey),
     request_body(content = StockCount, example = json!({
         "on_hand": 98, "if_on_hand": 100, "if_on_shelf": 100, "end_holds": false, "reason": "Two were damaged", "location": "main",
-        "without_committed": true, "accept_shortage": false,
+        "without_committed": true, "accept_shortage": false, "overwrite": false, "tracked": false, "without_withdrawn": false,
     })),
     responses((status = 200, description = "The stock after the count.", body = Stock)),
 )]
@@ -157,8 +158,8 @@ async fn count(mut call: Call) -> Handled {
     post, path = "/v1/stock:batch", operation_id = "countStocks", tag = "items",
     params(IdempotencyKey),
     request_body(content = StockBatch, example = json!({
-        "counts": [{"item_number": 1, "on_hand": 98, "if_on_hand": 100, "if_on_shelf": 100, "location": "main", "without_committed": true}, {"item_number": 3, "add_quantity": 12, "promised": false, "arrived": false}],
-        "end_holds": false, "accept_shortage": false, "reason": "Stocktake",
+        "counts": [{"item_number": 1, "on_hand": 98, "if_on_hand": 100, "if_on_shelf": 100, "location": "main", "without_committed": true, "overwrite": false, "tracked": false, "without_withdrawn": false}, {"item_number": 3, "add_quantity": 12, "promised": false, "arrived": false}],
+        "end_holds": false, "accept_shortage": false, "reason": "Stocktake", "overwrite": false,
     })),
     responses((status = 200, description = "All rows were applied, at one revision.", body = Counted)),
 )]

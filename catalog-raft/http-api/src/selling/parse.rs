@@ -105,28 +105,20 @@ pub fn parse_extension(hold: OrderId, content_type: Option<&str>, body: &[u8]) -
 }
 
 pub fn parse_return(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
-    parse_return_and_choice(order, content_type, body).map(|(action, _)| action)
-}
-
-/// Parses a [`json::NewReturn`]. The flag is true if the request has `unshipped`, which states whether it returns
-/// shipped or unshipped units.
-pub(crate) fn parse_return_and_choice(
-    order: OrderId,
-    content_type: Option<&str>,
-    body: &[u8],
-) -> Result<(Action, bool), Problem> {
     let json::NewReturn { lines, restock, reason, location, unshipped, if_returned, missing } =
         parse_optional("a return", content_type, body)?;
     let mut units = Return::new(order, Vec::new(), restock.unwrap_or(true));
     if let Some(lines) = lines {
         set_returned_lines(&mut units, lines)?;
     }
+    units.states_restock = restock == Some(true);
     units.unshipped = unshipped == Some(true);
+    units.shipped = unshipped == Some(false);
     units.missing = check_missing(missing, units.restock)?;
     units.location = optional_code(location.as_deref())?;
     units.reason = body::optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
     units.if_returned = if_returned.map(|units| units.check("if_returned", 0)).transpose().map_err(invalid)?;
-    Ok((Action::Return(units), unshipped.is_some()))
+    Ok(Action::Return(units))
 }
 
 /// Rejects `missing` if `restock` is true, because units cannot both be missing and go back on sale.

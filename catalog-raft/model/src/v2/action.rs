@@ -200,17 +200,6 @@ impl Action {
         }
     }
 
-    /// Clears [`Purchase::positions`] and [`ChannelLine::none_shipped`](super::ChannelLine::none_shipped), which stored
-    /// fingerprints leave out.
-    #[doc(hidden)]
-    pub fn drop_hints(&mut self) {
-        if let Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) = self {
-            purchase.positions.clear();
-        } else if let Self::ReportOrder(report) = self {
-            report.lines.iter_mut().for_each(|line| line.none_shipped = false);
-        }
-    }
-
     /// Whether the action creates an order or a hold, which takes units from stock under the command's id.
     pub fn takes_units(&self) -> bool {
         matches!(self.shape(), Shape::Purchase { .. })

@@ -171,7 +171,8 @@ record! {
     }
 }
 
-/// Why a command that involves a basket or a kit was refused. The value is stored, so add variants only at the end.
+/// Why a command that involves a basket, a kit or a price was refused. The value is stored, so add variants only at
+/// the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum BasketFault {
@@ -186,8 +187,7 @@ pub enum BasketFault {
     /// The return asks for more than the line has left. [`BasketRefusal::left`] is the number of units, or complete
     /// kits, that can still be returned.
     NotLeftOfLine,
-    /// A return names no line, although its item was sold at several prices. Only refused with
-    /// [`Shop::strict_stock`](super::Shop::strict_stock).
+    /// A return names no line, although its item was sold at several prices.
     ReturnUnclear,
     /// The refund exceeds what can still be paid back for the order or the line. [`BasketRefusal::left`] is that
     /// amount.
@@ -206,10 +206,14 @@ pub enum BasketFault {
     NoSuchPart,
     /// The item is a part of [`MAX_KITS_OF_PART`](super::MAX_KITS_OF_PART) kits already.
     TooManyKits,
+    /// The item cannot go on sale, because it has never had a price.
+    PriceNeeded,
+    /// The currency cannot change without [`ShopPatch::keep_prices`](super::ShopPatch::keep_prices).
+    CurrencyUnclear,
 }
 
 record! {
-    /// A refusal because of a basket or a kit.
+    /// A refusal because of a basket, a kit or a price.
     #[non_exhaustive]
     pub struct BasketRefusal: Response {
         /// The reason for the refusal.

@@ -21,6 +21,9 @@ record! {
         cancel: bool = (tag 2, level 8),
         /// A reason to record in the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 3, level 8),
+        /// With `cancel`: whether the units are added to the shelf. `false` means that a count has already included
+        /// them, so the order takes them from the free units. Required if a count has found a surplus since they left.
+        restock: Option<bool> = (tag 4, level 12),
     }
 }
 

@@ -169,8 +169,7 @@ record! {
         /// The number of available units at which the web page marks an item as low in stock. No rule depends on this
         /// threshold.
         low_stock: Option<u64> = (tag 8, level 7),
-        /// Whether the store refuses ambiguous requests instead of making an assumption: requests that do not specify
-        /// where sold units are, or at which price a returned unit was sold.
+        /// Whether the store refuses ambiguous requests below feature level 12. From that level on, it always does.
         strict_stock: bool = (tag 9, level 8),
         /// The other currencies in which sales channels have reported orders, in the order of their first use.
         foreign_currencies: Vec<Arc<str>> = (tag 10, level 9),
@@ -210,10 +209,12 @@ record! {
         shipments: Option<bool> = (tag 3, level 7),
         /// The new threshold for showing an item as low in stock. See [`Shop::low_stock`].
         low_stock: Option<Option<u64>> = (tag 4, level 7),
-        /// Turns the refusal of ambiguous stock requests on or off. See [`Shop::strict_stock`].
+        /// Sets [`Shop::strict_stock`]. From feature level 12 on, `true` changes nothing and `false` is refused.
         strict_stock: Option<bool> = (tag 5, level 8),
         /// The new age at which orders' personal data is erased: see [`Shop::erase_after_days`]. Setting any number
         /// starts an erasure run, and confirms that the store's clock is correct.
         erase_after_days: Option<Option<u32>> = (tag 6, level 10),
+        /// Confirms that the items keep their numeric prices. Required to change or remove the currency.
+        keep_prices: bool = (tag 7, level 12),
     }
 }

@@ -44,6 +44,9 @@ record! {
         elsewhere: Vec<(LocationCode, u64)> = (tag 6, level 7),
         /// A precondition: the import applies only if this row's item exists and still has these values.
         if_unchanged: Option<Box<ItemValues>> = (tag 7, level 10),
+        /// Confirms that the initial stock leaves out the units that a withdrawn item with the same SKU still has to
+        /// deliver.
+        without_withdrawn: bool = (tag 8, level 12),
     }
 }
 
@@ -82,11 +85,14 @@ record! {
         /// Marks `add_quantity` as promised units, which arrive later but can be sold now as preorders. A negative
         /// `add_quantity` removes promised units.
         promised: bool = (tag 12, level 9),
-        /// Whether the added units are the delivery of units that were promised (announced for preorders). `None`
-        /// assumes that they are, unless the shop has `strict_stock` on.
+        /// Whether the added units are the delivery of units that were promised (announced for preorders). Required
+        /// while units are promised.
         arrived: Option<bool> = (tag 13, level 9),
         /// Allows removing promised (preorder) units that are already sold. Those units are then recorded as owed.
         accept_shortage: bool = (tag 14, level 9),
+        /// Set by the compatible routes, which cannot state `arrived`: a delivery at `main` brings its promised units.
+        #[doc(hidden)]
+        presumes_arrival: bool = (tag 15, level 12),
     }
 }
 
@@ -178,6 +184,9 @@ record! {
     optional {
         /// Marks the units as shipped immediately, as [`Purchase::shipped`] does.
         shipped: bool = (tag 1, level 8),
+        /// With `shipped`: the locations at which the units are handed over, in order of preference. Empty for the
+        /// locations of the hold.
+        locations: Vec<LocationCode> = (tag 2, level 12),
     }
 }
 
@@ -222,7 +231,8 @@ record! {
         reason: Option<Arc<str>> = (tag 2, level 6),
         /// The location that receives the returned units. By default, they go back to the locations that supplied them.
         location: Option<LocationCode> = (tag 3, level 7),
-        /// Returns only units that have not been shipped. Otherwise shipped units are returned first.
+        /// Returns only units that have not been shipped. If the return could mean shipped or unshipped units,
+        /// this or `shipped` is required.
         unshipped: bool = (tag 4, level 7),
         /// A precondition: the return applies only if exactly this many units of the order, over all its items, have
         /// been returned so far.
@@ -230,9 +240,14 @@ record! {
         /// Additional lines to return, identified by their line ids in the order's basket.
         basket_lines: Vec<LineReturn> = (tag 6, level 10),
         /// Applies to unshipped units that are not restocked, at a location that owes units (sold, but missing). `true`
-        /// or `None` treats the returned units as the missing units. `false` means that they were on the shelf, and
-        /// removes them from it.
+        /// treats the returned units as the missing units. `false` means that they were on the shelf, and removes them
+        /// from it. Required if both are possible.
         missing: Option<bool> = (tag 7, level 11),
+        /// Confirms that shipped units are returned before unshipped ones.
+        shipped: bool = (tag 8, level 12),
+        /// Confirms `restock`. Required to restock shipped units if a count has found a surplus since they left,
+        /// because that count may have included them.
+        states_restock: bool = (tag 9, level 12),
     }
 }
 
@@ -250,8 +265,8 @@ record! {
         unless_bought: bool = (tag 1, level 6),
         /// A reason to record in the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 2, level 6),
-        /// Whether the order's shipped units are back on the shelf. `None` assumes that they are, unless the shop has
-        /// `strict_stock` on.
+        /// Whether the order's shipped units are back on the shelf. Required if the shop has shipments and units
+        /// were shipped, or if a count has found a surplus since they left.
         restock_shipped: Option<bool> = (tag 3, level 8),
     }
 }
@@ -302,9 +317,15 @@ record! {
         /// Marks `add_quantity` as promised units, which arrive later but can be sold now as preorders. A negative
         /// `add_quantity` removes promised units.
         promised: bool = (tag 8, level 9),
-        /// Whether the added units are the delivery of units that were promised (announced for preorders). `None`
-        /// assumes that they are, unless the shop has `strict_stock` on.
+        /// Whether the added units are the delivery of units that were promised (announced for preorders). Required
+        /// while units are promised.
         arrived: Option<bool> = (tag 9, level 9),
+        /// Applies the count whatever the store has recorded. A count needs this or a precondition on its figure.
+        overwrite: bool = (tag 10, level 12),
+        /// Turns the tracking of the item's stock on, starting from this count.
+        tracked: bool = (tag 11, level 12),
+        /// Confirms that the count leaves out the units that a withdrawn item with the same SKU still has to deliver.
+        without_withdrawn: bool = (tag 12, level 12),
     }
 }
 

@@ -115,5 +115,8 @@ record! {
         discounted: Vec<i128> = (tag 5, level 11),
         /// Whether the store sums discounts, which it does from feature level 11 on.
         discounts_known: bool = (tag 6, level 11),
+        /// For each period: the net amount of the lines that match no item, in the orders that sales channels first
+        /// reported then. It is in no other figure. Empty if no period has such an amount.
+        unmatched: Vec<i128> = (tag 7, level 12),
     }
 }

@@ -243,10 +243,9 @@ pub enum WarehouseFault {
     /// units that the customer still has.
     ShipmentReturned,
     /// A stock count does not specify whether it includes the sold but unshipped units, whose number is the refusal's
-    /// `units`. Only refused with [`Shop::strict_stock`](super::Shop::strict_stock).
+    /// `units`.
     CountUnclear,
     /// A cancellation does not specify whether the shipped units have come back. The refusal's `units` is their number.
-    /// Only refused with [`Shop::strict_stock`](super::Shop::strict_stock).
     CancellationUnclear,
     /// The location cannot be changed yet, because the items' quantities are still being updated after its last change.
     LocationBusy,
@@ -267,7 +266,7 @@ pub enum WarehouseFault {
     /// preorders. The refusal's `units` is their number.
     UnitsPromised,
     /// A delivery does not specify whether it consists of the promised (preorder) units, whose number is the refusal's
-    /// `units`. Only refused with [`Shop::strict_stock`](super::Shop::strict_stock).
+    /// `units`.
     DeliveryUnclear,
     /// A count of the units on hand does not specify whether it includes the promised (preorder) units, whose number is
     /// the refusal's `units`.
@@ -285,6 +284,28 @@ pub enum WarehouseFault {
     /// The order's shipped quantity differs from the shipment's `if_shipped`. The refusal's `units` is the actual
     /// quantity.
     ShipmentsChanged,
+    /// A return does not specify whether it means shipped or unshipped units. The refusal's `units` is the number that
+    /// could be shipped ones.
+    ReturnUnclear,
+    /// A write-off does not specify whether its units are missing or damaged. The refusal's `units` is the number that
+    /// the location owes.
+    LossUnclear,
+    /// Tracking cannot start without a count of the item, or of the refusal's `location`, because the store has not
+    /// followed its units.
+    CountNeeded,
+    /// Shipped units would return to the shelf, but a count at the refusal's `location` may have included them. The
+    /// refusal's `units` is their number.
+    CountedSince,
+    /// New or counted stock may include the units that a withdrawn item with the same SKU still has to deliver. The
+    /// refusal names that item, and `units` is their number.
+    WithdrawnCommitted,
+    /// A sale that is handed over at once names no location, and the item is on several shelves.
+    LocationUnclear,
+    /// A stock count has neither a precondition on its figure nor `overwrite`. The refusal's `on_hand` and `on_shelf`
+    /// are the store's current figures.
+    ConditionNeeded,
+    /// The refusal of ambiguous requests cannot be turned off.
+    AlwaysStrict,
 }
 
 record! {

@@ -68,6 +68,21 @@ pub(super) fn priced_lines(order: &ChannelOrder) -> Result<Vec<BasketLine>, Outc
     Ok(lines)
 }
 
+/// What the customer has paid for the order's unmatched lines, less what came back of them.
+pub(crate) fn unmatched_amount(extras: &OrderExtras) -> i128 {
+    let Some(order) = extras.report.as_ref().map(|report| &report.order) else { return 0 };
+    if extras.cancelled || !order.is_unmatched() {
+        return 0;
+    }
+    let net = |(matched, line): (&MatchedLine, BasketLine)| {
+        let reported = &matched.reported;
+        let kept = worth(&prices_of(&line, 0, reported.returned.min(line.quantity)..line.quantity));
+        i128::from(kept) - i128::from(basket_line(line.id.clone(), matched, reported.taken_back).total)
+    };
+    let priced = order.lines.iter().zip(priced_lines(order).unwrap_or_default());
+    priced.filter(|(matched, _)| matched.is_unmatched()).map(net).sum()
+}
+
 fn is_sale(line: &MatchedLine) -> bool {
     line.item.is_some() && line.reported.quantity > 0
 }

@@ -10,13 +10,11 @@ use catalog_model::{
 use super::set::SLACK_MS;
 use crate::{
     context::{Context, Stop},
-    currencies::inherited_mark,
     idempotency::body::Body,
     level::Feature,
-    orders::{rules as orders, supply::Supply},
-    rows::{Claim, OrderExtras, OrderSource, StoredHold},
+    orders::supply::Supply,
+    rows::{Claim, OrderSource, StoredHold},
     sale::Sale,
-    stock::Account::{Free, Held},
     waiting::rules::join,
 };
 
@@ -99,56 +97,6 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     };
     context.put_hold(id, Some(hold));
     Ok(context.held(id).expect("it was just made"))
-}
-
-/// Turns a hold into an order. Repeating the command returns the same order. A hold that has ended takes its units from
-/// `supply` again.
-pub(crate) fn buy(
-    context: &mut Context<'_>,
-    id: OrderId,
-    supply: Supply<'_>,
-    is_shipped: bool,
-) -> Result<Outcome, Stop> {
-    let Some(hold) = context.selling.holds.get(id).filter(|hold| !hold.released).cloned() else {
-        return match context.order_of_hold(id)? {
-            Some(order) => Ok(Outcome::Placed(order)),
-            None => Err(context.no_such_hold(id)?.into()),
-        };
-    };
-    let mut sale = Sale::priced(hold.lines.clone(), hold.terms.clone());
-    sale.from = hold.from.to_vec();
-    context.check_commitment(&sale.units)?;
-    if hold.has_ended {
-        let customer = hold.buyer.customer.as_deref();
-        sale.check_again(context, hold.sourcing.as_deref(), supply)?;
-        if !hold.erased {
-            sale.check_limits(context, customer, supply)?;
-        }
-        sale.allocate(context, hold.sourcing.as_deref(), supply, is_shipped)?;
-        sale.count_for_limits(context, customer, supply)?;
-    } else if context.has(Feature::Journal) {
-        if is_shipped {
-            context.check_held_on_shelf(&hold)?;
-        }
-        context.add_missed_units(&hold)?;
-        // Buying the hold lowers the units on hand without changing the item, so journal the opening balances first.
-        for line in sale.units.iter() {
-            context.ensure_opening(line.item_number);
-        }
-    }
-    context.remove_bought_hold(id);
-    let extras = OrderExtras {
-        source: if hold.has_ended { OrderSource::EndedHold } else { OrderSource::Hold },
-        sources: sale.take(context, if hold.has_ended { Free } else { Held }, is_shipped),
-        buyer: hold.buyer,
-        terms: hold.terms,
-        skus: hold.skus.into(),
-        erased: hold.erased,
-        options: hold.options.into(),
-        currency_era: inherited_mark(&context.selling.shop, hold.version, hold.currency_era),
-        ..OrderExtras::default()
-    };
-    Ok(Outcome::Placed(orders::record(context, id, hold.lines, extras)))
 }
 
 /// Sets a hold to end `seconds` from now. A hold from a waiting list lasts at most the duration that was requested when

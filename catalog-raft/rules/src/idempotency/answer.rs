@@ -7,7 +7,7 @@ use catalog_model::{
     v2::{Answer, Command, Notes, Outcome},
 };
 
-use super::{body::Body, repeats};
+use super::{body::Body, permanent, repeats};
 use crate::{
     catalogue::Catalogue,
     commands,
@@ -88,9 +88,11 @@ impl Catalogue {
             if let Some(answer) = repeats::of_ledger(&context, command, body)? {
                 return Ok(Some(answer));
             }
-            if context.has(Feature::DayLongKeys)
-                && let Some((first, of, outcome)) = self.idempotency_keys.first_answer(command.id, ledger)?
-            {
+            let mut stored = permanent::first_answer(&context, command)?;
+            if stored.is_none() && context.has(Feature::DayLongKeys) {
+                stored = self.idempotency_keys.first_answer(command.id, ledger)?;
+            }
+            if let Some((first, of, outcome)) = stored {
                 if of != body.fingerprint() {
                     return Ok(Some(Answer { version, outcome: Outcome::KeyReused }));
                 }
@@ -109,6 +111,7 @@ impl Catalogue {
     }
 
     fn remember(&mut self, changes: &mut EntryChanges, command: &Command, body: &Body, outcome: &Outcome) {
+        let is_permanent = permanent::applies_to(command, changes.level) && outcome.plain().took_effect();
         let outcome = match outcome {
             // Buying a hold needs no deduplication record: a retry finds the order under the hold's id.
             Outcome::Placed(_) if !command.action.takes_units() => return,
@@ -128,6 +131,9 @@ impl Catalogue {
             _ => outcome.into(),
         };
         let record = DedupRecord { id: command.id, fingerprint: body.fingerprint(), outcome };
+        if is_permanent {
+            permanent::remember(changes, &record);
+        }
         if record.outcome != Remembered::Placed {
             let lasts = changes.level.has(Feature::DayLongKeys) && command.origin == KeyOrigin::Client;
             let records = if lasts { &mut changes.idempotency_keys } else { &mut changes.others };

@@ -13,6 +13,7 @@ use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{
+    level::Level,
     rows::{OrderExtras, encode_onto},
     units::Units,
 };
@@ -87,11 +88,20 @@ impl Body {
                 action.drop_hints();
                 Self::new(fingerprint(&("v2", action)), None)
             }
-            // A retry across an upgrade must have the fingerprint that the earlier release stored.
-            other => match other.to_stored() {
-                Some(stored) => Self::new(fingerprint(&(false, stored)), None),
-                None => Self::new(fingerprint(&("v2", other)), None),
-            },
+            other if other.min_level() >= Level::Twelve as u8 => {
+                let mut action = other.clone();
+                action.drop_hints();
+                Self::of_whole(&action)
+            }
+            other => Self::of_whole(other),
+        }
+    }
+
+    /// A retry across an upgrade must have the fingerprint that the earlier release stored.
+    fn of_whole(action: &Action) -> Self {
+        match action.to_stored() {
+            Some(stored) => Self::new(fingerprint(&(false, stored)), None),
+            None => Self::new(fingerprint(&("v2", action)), None),
         }
     }
 
@@ -219,6 +229,17 @@ mod tests {
             "ahead",
             "positions",
             "none_shipped",
+            // See `Action::drop_hints`.
+            "overwrite",
+            "without_withdrawn",
+            "presumes_arrival",
+            "states_restock",
+            "keep_prices",
+            "Return.shipped",
+            "CountStock.rows.tracked",
+            "ChangeShipment.restock",
+            "BuyHoldAhead.locations",
+            "BuyHoldWith.locations",
             "Open.seed",
             "ChangeWebhook.secret",
             // Only an order can have it.

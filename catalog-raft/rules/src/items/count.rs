@@ -5,6 +5,8 @@
 //! A shelf count determines how many units are owed. Any other count excludes the sold units, so the units that it
 //! finds go towards what is owed.
 
+mod tracking;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog_model::{
@@ -15,7 +17,7 @@ use catalog_model::{
     },
 };
 
-use super::stock::stock_of;
+use super::{stock::stock_of, withdrawn_twins::WithdrawnTwins};
 use crate::{
     context::{Context, Stop},
     journal::name_location,
@@ -75,6 +77,8 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
     let mut rows = Vec::new();
     let mut adjustments = Vec::new();
     let mut totals = BTreeMap::new();
+    let mut to_track = BTreeSet::new();
+    let twins = WithdrawnTwins::default();
     let mut positions: BTreeMap<ItemNumber, Vec<(u32, &CountRow)>> = BTreeMap::new();
     for (index, row) in (0..).zip(&count.rows) {
         let item_number = row.sku.as_ref().map_or(Ok(row.item_number), |sku| context.resolve(sku))?;
@@ -85,16 +89,26 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
         }
         of_item.push((index, row));
         let change = if let Some(change) = row.add_quantity {
+            if row.tracked {
+                return Err(Outcome::Invalid.into());
+            }
             let item = context.view.item(item_number).ok_or(Outcome::NoSuchItem { item_number })?;
             let CountRow { promised, arrived, .. } = *row;
             let accept_shortage = count.accept_shortage;
-            let delivery = Delivery { change, location: row.location.as_ref(), promised, arrived, accept_shortage };
+            let location = row.location.as_ref();
+            let delivery = Delivery { change, location, promised, arrived, presumes_arrival: false, accept_shortage };
             adjustments.push(delivery.check(context, item)?);
             change
         } else if row.promised || row.arrived.is_some() {
             return Err(Outcome::Invalid.into());
         } else {
             let counted = check(context, row, item_number, location_of(row), count)?;
+            let is_tracked = context.view.is_tracked(item_number);
+            if (is_tracked || row.tracked) && row.on_hand > 0 && !row.without_withdrawn && !row.without_committed {
+                twins.check(context, context.view.profiles.get(item_number).and_then(|it| it.sku.as_ref()))?;
+            }
+            check_condition(context, row, item_number)?;
+            to_track.extend((row.tracked && !is_tracked).then_some(item_number));
             let change = counted.change;
             rows.push(counted);
             change
@@ -104,8 +118,9 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
     if totals.values().any(|total| *total > MAX_NUMBER.cast_signed()) {
         return Err(Outcome::TooLarge.into());
     }
+    to_track.iter().try_for_each(|item_number| tracking::check(context, *item_number, &rows, count))?;
 
-    let ended_holds = end_holds(context, &rows)?;
+    let mut ended_holds = end_holds(context, &rows)?;
     for row in &rows {
         let drift = context.take_drift(row.item_number, row.location);
         context.note_count(row.item_number, row.location, row.surplus - drift)?;
@@ -120,6 +135,11 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
     let mut changed = rows.iter().filter(|row| row.has_changed()).count() as u64;
     changed += adjustments.iter().filter(|adjustment| adjustment.apply(context)).count() as u64;
     context.pay_owed();
+    to_track.iter().for_each(|item_number| tracking::start(context, *item_number));
+    if count.end_holds && !to_track.is_empty() {
+        ended_holds += end_holds(context, &rows)?;
+        context.pay_owed();
+    }
     let counted = count.rows.len() as u64;
     let (&first, _) = positions.iter().find(|(_, rows)| rows[0].0 == 0).expect("there is a first row");
     let stock = stock_of(context.view, context.selling, first).expect("it was just counted");
@@ -190,7 +210,7 @@ fn check<'a>(
         return Err(refusal(WarehouseFault::CountWithPromise, stock.promised, 0, 0));
     }
     let unclear = if row.is_shelf || row.without_committed { 0 } else { committed };
-    if unclear > 0 && selling.shop.strict_stock {
+    if unclear > 0 && context.is_strict() {
         return Err(refusal(WarehouseFault::CountUnclear, unclear, 0, 0));
     }
     let is_shelf = row.is_shelf && selling.shop.shipments;
@@ -223,6 +243,24 @@ fn check<'a>(
         unclear,
         shelf: is_shelf.then(|| (row.on_hand, stock.on_shelf())),
     })
+}
+
+/// Refuses a count that would undo unnoticed what has happened since its units were counted. With shipments, only a
+/// precondition on the counted figure notices that: a sale leaves the shelf as it is, and a shipment the units on hand.
+fn check_condition(context: &Context<'_>, row: &CountRow, item_number: ItemNumber) -> Result<(), Outcome> {
+    let condition = match (context.selling.shop.shipments, row.is_shelf) {
+        (true, true) => row.if_on_shelf,
+        (true, false) => row.if_on_hand,
+        (false, _) => row.if_on_hand.or(row.if_on_shelf),
+    };
+    if condition.is_some() || row.overwrite || !context.has(Feature::NoGuesses) {
+        return Ok(());
+    }
+    let stock = context.selling.stock_at(context.view, item_number, location_of(row));
+    let mut refusal = refusal_of_units(WarehouseFault::ConditionNeeded, item_number, row.location.as_ref(), 0);
+    refusal.on_hand = stock.available + stock.held;
+    refusal.on_shelf = stock.on_shelf();
+    Err(Outcome::WarehouseRefused(refusal))
 }
 
 /// Releases the newest holds until the remaining holds fit into the counted stock. Returns the number of released

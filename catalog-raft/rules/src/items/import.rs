@@ -15,6 +15,7 @@ use super::{
     profiles::Identifier,
     rules::{check_first_stock, first_profile, has_values, insert, is_title, is_topic, replace},
     view::View,
+    withdrawn_twins::WithdrawnTwins,
 };
 use crate::{
     context::{Context, Stop},
@@ -52,6 +53,8 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
     let mut updates = Vec::new();
     let mut limits = Vec::new();
     let mut profiles = Vec::new();
+    let mut prices = Vec::new();
+    let twins = WithdrawnTwins::default();
     for ((index, item_number), row) in (0..).zip(numbers).zip(rows) {
         let item = context.view.item(item_number);
         if row.if_unchanged.as_ref().is_some_and(|seen| !item.is_some_and(|item| has_values(context, item, seen))) {
@@ -62,7 +65,7 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
                 return Err(Outcome::RowRefused { index, fault: RowFault::UnknownKey }.into());
             }
             None => {
-                check_first_stock(context, row)?;
+                check_first_stock(context, row, &twins)?;
                 new.push((item_number, row));
                 profiles.extend(first_profile(context, index, item_number, row, &new_skus)?);
             }
@@ -70,6 +73,7 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
                 let limit = row.per_customer.filter(|limit| *limit != context.selling.limit(item_number));
                 let resolved = context.resolve_parts(row.profile.as_deref(), index, &new_skus)?;
                 let profile = context.patched_profile(item_number, resolved.as_ref().or(row.profile.as_deref()));
+                prices.push((item_number, context.check_price(item, !row.keep_cost, profile.as_ref())?));
                 let changed = updated(item, row);
                 if changed != *item || limit.is_some() || profile.is_some() {
                     updates.push(Item { version: context.changes.version, ..changed });
@@ -90,6 +94,7 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
     profiles.iter().for_each(|change| context.journal_item_shipping(change));
     context.set_limits(limits)?;
     insert(context, new, profiles)?;
+    prices.into_iter().for_each(|(item_number, has_price)| context.note_price(item_number, has_price));
     Ok(Outcome::Imported { added, updated, kept: rows.len() as u64 - added - updated })
 }
 

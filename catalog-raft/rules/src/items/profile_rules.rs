@@ -9,13 +9,15 @@ use std::{
 use catalog_model::{
     ItemNumber, Line,
     v2::{
-        EntryKind, LineOptions, LineSkus, Location, LocationCode, MAX_ERASE_AFTER_DAYS, MAX_FORMER_CURRENCIES,
-        MAX_IDENTIFIER, Outcome, Profile, ProfilePatch, RowFault, Shop, ShopPatch, WarehouseFault, WarehouseRefusal,
+        BasketFault, EntryKind, LineOptions, LineSkus, Location, LocationCode, MAX_ERASE_AFTER_DAYS,
+        MAX_FORMER_CURRENCIES, MAX_IDENTIFIER, Outcome, Profile, ProfilePatch, RowFault, Shop, ShopPatch,
+        WarehouseFault, WarehouseRefusal,
     },
 };
 
 use super::profiles::Identifier;
 use crate::{
+    baskets,
     context::Context,
     level::Feature,
     rows::{Table, item_key},
@@ -96,6 +98,11 @@ impl Context<'_> {
                 return Err(Outcome::WarehouseRefused(refusal));
             }
             if !profile.untracked && !self.view.is_tracked(item_number) {
+                let has_shelf = !self.view.is_kit(item_number) && profile.parts.is_empty();
+                if self.has(Feature::NoGuesses) && has_shelf && !self.is_followed(item_number) {
+                    let refusal = refusal_of_units(WarehouseFault::CountNeeded, item_number, None, 0);
+                    return Err(Outcome::WarehouseRefused(refusal));
+                }
                 for Location { code, .. } in locations_of(&self.selling.shop) {
                     let moved = moves.iter().filter(|(other, _)| other == code).map(|(_, change)| change).sum();
                     let on_hand = self.view.available_at(item_number, code).saturating_add_signed(moved)
@@ -200,6 +207,20 @@ pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outco
     if !shop.name.as_deref().is_none_or(is_name) || !shop.currency.as_deref().is_none_or(is_code) {
         return Outcome::Invalid;
     }
+    if context.has(Feature::NoGuesses) {
+        let before = &context.selling.shop;
+        let of_prices = before.currency.as_ref().or(before.former_currencies.last().map(|(_, code)| code));
+        let changes_meaning =
+            shop.currency != before.currency && of_prices.is_some() && shop.currency.as_ref() != of_prices;
+        if changes_meaning && !patch.keep_prices {
+            return baskets::refusal(BasketFault::CurrencyUnclear, |_| {});
+        }
+        if patch.strict_stock == Some(false) {
+            return Outcome::WarehouseRefused(WarehouseRefusal::new(WarehouseFault::AlwaysStrict));
+        }
+    } else {
+        shop.strict_stock = patch.strict_stock.unwrap_or(shop.strict_stock);
+    }
     if let Some(former) = context.selling.shop.currency.clone()
         && shop.currency.as_ref() != Some(&former)
         && context.has(Feature::FormerCurrencies)
@@ -210,7 +231,6 @@ pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outco
         shop.former_currencies.push((context.changes.version, former));
         shop.currency_changes_ms.extend(context.has(Feature::CurrencyTimes).then_some(context.changes.time_ms));
     }
-    shop.strict_stock = patch.strict_stock.unwrap_or(shop.strict_stock);
     shop.shipments = patch.shipments.unwrap_or(shop.shipments);
     if context.selling.shop.shipments && !shop.shipments {
         let mut refusal = WarehouseRefusal::new(WarehouseFault::UnitsCommitted);

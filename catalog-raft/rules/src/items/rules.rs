@@ -9,7 +9,7 @@ use catalog_model::{
     v2::{BasketFault, EntryKind, ItemPatch, ItemValues, NewItem, Outcome, Profile, WarehouseFault, Withdrawal},
 };
 
-use super::{profile_rules::ProfileChange, view::View};
+use super::{profile_rules::ProfileChange, view::View, withdrawn_twins::WithdrawnTwins};
 use crate::{
     context::{Context, Stop},
     journal::name_location,
@@ -35,7 +35,7 @@ pub(crate) fn add(context: &mut Context<'_>, row: &NewItem) -> Result<Outcome, S
     if context.view.was_taken(item_number) {
         return Err(Outcome::NumberTaken { item_number }.into());
     }
-    check_first_stock(context, row)?;
+    check_first_stock(context, row, &WithdrawnTwins::default())?;
     let profiles = Vec::from_iter(first_profile(context, 0, item_number, row, &NewSkus::new())?);
     context.check_profiles(&profiles)?;
     context.check_kits(&profiles, &BTreeSet::new())?;
@@ -44,8 +44,8 @@ pub(crate) fn add(context: &mut Context<'_>, row: &NewItem) -> Result<Outcome, S
     Ok(Outcome::Added(context.view.details(item_number).expect("it was just added")))
 }
 
-/// Validates a new item's initial stock at locations other than `main`.
-pub(super) fn check_first_stock(context: &Context<'_>, row: &NewItem) -> Result<(), Outcome> {
+/// Validates a new item's initial stock.
+pub(super) fn check_first_stock(context: &Context<'_>, row: &NewItem, twins: &WithdrawnTwins) -> Result<(), Outcome> {
     let mut total = row.quantity;
     for (at, (code, units)) in row.elsewhere.iter().enumerate() {
         locations::find(&context.selling.shop, code)?;
@@ -53,6 +53,12 @@ pub(super) fn check_first_stock(context: &Context<'_>, row: &NewItem) -> Result<
             return Err(Outcome::Invalid);
         }
         total = total.saturating_add(*units);
+    }
+    if total > 0
+        && !row.without_withdrawn
+        && let Some(profile) = row.profile.as_deref().filter(|profile| profile.tracked != Some(false))
+    {
+        twins.check(context, profile.sku.as_ref().and_then(Option::as_ref))?;
     }
     if total > MAX_NUMBER { Err(Outcome::TooLarge) } else { Ok(()) }
 }
@@ -70,6 +76,7 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     let ItemPatch { item_number, ref title, ref topic, cost, add_quantity, if_match, per_customer, .. } = *patch;
     let mut empty = ItemPatch::new(item_number);
     empty.if_match = if_match;
+    empty.presumes_arrival = patch.presumes_arrival;
     empty.reason = patch.reason.clone();
     empty.if_unchanged = patch.if_unchanged.clone();
     if *patch == empty
@@ -89,15 +96,17 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     }
     let resolved = context.resolve_parts(patch.profile.as_deref(), 0, &NewSkus::new())?;
     check_stock_of_kit(context, patch)?;
-    let ItemPatch { promised, arrived, accept_shortage, .. } = *patch;
+    let ItemPatch { promised, arrived, presumes_arrival, accept_shortage, .. } = *patch;
     let change = add_quantity.unwrap_or(0);
-    let delivery = Delivery { change, location: patch.location.as_ref(), promised, arrived, accept_shortage };
+    let location = patch.location.as_ref();
+    let delivery = Delivery { change, location, promised, arrived, presumes_arrival, accept_shortage };
     let adjustment = delivery.check(context, item)?;
     let profile = context.patched_profile(item_number, resolved.as_ref().or(patch.profile.as_deref()));
     if promised && profile.as_ref().is_some_and(|profile| profile.untracked || profile.no_shipping) {
         let refusal = refusal_of_units(WarehouseFault::CannotPromise, item_number, None, 0);
         return Err(Outcome::WarehouseRefused(refusal).into());
     }
+    let has_price = context.check_price(item, cost.is_some(), profile.as_ref())?;
     let profile =
         profile.map(|profile| ProfileChange { index: 0, item_number, profile, moves: adjustment.moves.clone() });
     context.check_profiles(profile.as_slice())?;
@@ -116,6 +125,7 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
         context.journal_item_shipping(&change);
         context.set_profile(item_number, change.profile);
     }
+    context.note_price(item_number, has_price);
     context.set_limits(per_customer.map(|limit| (item_number, limit)))?;
     context.update_kit(item_number);
     Ok(Outcome::Changed(context.view.details(item_number).expect("it was just changed")))
@@ -221,6 +231,7 @@ pub(super) fn insert(
         line.quantity = context.on_hand(item_number);
         context.journal(EntryKind::Added, None, vec![line]);
         context.note_withdrawn_twin(item_number);
+        context.note_price(item_number, !row.keep_cost);
     }
     context.set_limits(rows.iter().filter_map(|(number, row)| Some((*number, row.per_customer?))))
 }

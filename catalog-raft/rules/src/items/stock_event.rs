@@ -38,6 +38,7 @@ pub(crate) fn stock_event(view: &View, changes: &mut EntryChanges, rows: &[RowWr
             | Table::Unshipped
             | Table::Webhooks
             | Table::RemovedTokens
+            | Table::PermanentKeys
             | Table::Surpluses => {}
         }
     }

@@ -6,13 +6,14 @@ use std::io;
 
 use catalog_model::{
     ItemNumber, Line, Version,
-    v2::{LocationCode, OrderWarning, WarningKind},
+    v2::{LocationCode, OrderWarning, Outcome, WarehouseFault, WarningKind},
 };
 
 use crate::{
-    context::Context,
+    context::{Context, Stop},
     level::Feature,
     rows::{Surplus, Table, item_key},
+    warehouse::refusal_of_units,
 };
 
 impl Context<'_> {
@@ -26,6 +27,20 @@ impl Context<'_> {
             let before = self.last_surplus(item_number)?;
             let now = Surplus::new(self.changes.version, self.changes.time_ms, code.clone());
             self.changes.selling.change(Table::Surpluses, &item_key(item_number), before.as_ref(), Some(&now));
+        }
+        Ok(())
+    }
+
+    /// Refuses to put shipped `units` back on a shelf if a count may have included them: see
+    /// [`Context::counted_since`].
+    pub fn check_not_counted(&self, units: Line, sold: Version, left_ms: u64) -> Result<(), Stop> {
+        let Line { item_number, quantity } = units;
+        if self.has(Feature::NoGuesses)
+            && (self.view.is_stocked(item_number) || self.is_followed(item_number))
+            && let Some(OrderWarning { location, .. }) = self.counted_since(units, sold, left_ms)?
+        {
+            let refusal = refusal_of_units(WarehouseFault::CountedSince, item_number, location.as_ref(), quantity);
+            return Err(Outcome::WarehouseRefused(refusal).into());
         }
         Ok(())
     }

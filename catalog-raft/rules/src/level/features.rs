@@ -136,4 +136,10 @@ features! {
     DiscountsInSales: Eleven,
     /// The shop stores when its currency changed.
     CurrencyTimes: Eleven,
+    /// A request that could mean two things is refused, whatever the shop's `strict_stock` is.
+    NoGuesses: Twelve,
+    /// The client-chosen keys of writes that have moved stock or money are stored for ever.
+    PermanentKeys: Twelve,
+    /// The index of orders lists every channel order that has an unmatched amount.
+    UnmatchedAmounts: Twelve,
 }

@@ -1,12 +1,12 @@
 //! Moves the stock for the units that a return or a cancellation takes back.
 
 use catalog_model::{
-    ItemNumber, Line, Order, OrderId,
+    ItemNumber, Line, Order, OrderId, Version,
     v2::{EntryKind, JournalLine, LocationCode},
 };
 
 use crate::{
-    context::Context,
+    context::{Context, Stop},
     journal::name_location,
     level::Feature,
     rows::{OrderExtras, Source},
@@ -16,13 +16,15 @@ use crate::{
         Movement,
     },
     units::{Units, take_units},
-    warehouse::locations::or_main_if_gone,
+    warehouse::{locations::or_main_if_gone, shipments::take_committed, sources::with_customer},
 };
 
 /// The options that control how a return or a cancellation takes units back.
 pub(super) struct Terms<'a> {
     pub kind: EntryKind,
     pub restock_shipped: bool,
+    /// Whether `restock_shipped` is the request's own statement, and not its default.
+    pub states_restock: bool,
     pub restock_committed: bool,
     pub only_committed: bool,
     /// The location that receives shipped units. By default they return to the location that shipped them.
@@ -49,6 +51,21 @@ impl<'a> Restocking<'a> {
         let sources = extras.sources_of(order);
         let undeducted = extras.undeducted.clone();
         Self { order: order.id, extras, terms, sources, restocked: Units::default(), undeducted }
+    }
+
+    /// Refuses to take back units of the order that was placed at `sold` if the terms leave open where they are.
+    pub fn check_clear(&self, context: &Context<'_>, sold: Version, units: Line) -> Result<(), Stop> {
+        let Line { item_number, quantity } = units;
+        let with_customer = if self.terms.only_committed { 0 } else { with_customer(&self.sources, item_number) };
+        let shipped = Line { item_number, quantity: quantity.min(with_customer) };
+        if self.terms.restock_shipped && !self.terms.states_restock && self.may_restock(context, item_number) {
+            context.check_not_counted(shipped, sold, self.extras.first_shipped_ms(item_number))?;
+        }
+        if !self.terms.restock_committed {
+            let lost = take_committed(&mut self.sources.clone(), item_number, quantity - shipped.quantity, None);
+            context.check_losses(item_number, &lost, self.terms.missing)?;
+        }
+        Ok(())
     }
 
     /// Takes back units of one item: shipped units first, then committed (unshipped) units. Returns one journal line

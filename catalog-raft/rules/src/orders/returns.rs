@@ -22,7 +22,7 @@ use crate::{
     orders::rules as orders,
     rows::{OrderExtras, Source},
     units::{Units, kits_in},
-    warehouse::{locations, shipments::left_to_ship, sources::with_customer},
+    warehouse::{locations, refusal_of_units, shipments::left_to_ship, sources::with_customer},
 };
 
 /// Takes back units of an order. A request without lines takes back all remaining units. `lines` are the request's
@@ -39,7 +39,7 @@ pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line
     let account = Account::of(&order, &extras);
     let selection = select(context, units, lines, &order, &extras, &account)?;
     let lines = selection.by_item();
-    if context.selling.shop.strict_stock
+    if context.is_strict()
         && let Some(line) = selection.unclear.first()
     {
         return Err(refusal(BasketFault::ReturnUnclear, |refusal| refusal.item_number = Some(line.item_number)).into());
@@ -47,14 +47,21 @@ pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line
     let terms = Terms {
         kind: EntryKind::Return,
         restock_shipped: units.restock,
+        states_restock: units.states_restock,
         restock_committed: units.restock,
         only_committed: units.unshipped,
         location: units.location.as_ref(),
         presumed_back: 0,
         missing: units.missing,
     };
-    let is_unclear = !units.unshipped && context.has(Feature::StockNotes);
+    let is_unclear = !units.unshipped && !units.shipped && context.has(Feature::StockNotes);
     let presumed = if is_unclear { presumed_shipped(&extras.sources, &lines) } else { Vec::new() };
+    if context.has(Feature::NoGuesses)
+        && let Some(line) = presumed.first()
+    {
+        let refusal = refusal_of_units(WarehouseFault::ReturnUnclear, line.item_number, None, line.quantity);
+        return Err(Outcome::WarehouseRefused(refusal).into());
+    }
     let outcome = give_back(context, order, &extras, &selection, &terms)?;
     context.changes.noted.presumed_price = selection.unclear;
     context.changes.noted.presumed_shipped = presumed;
@@ -130,6 +137,7 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
         let terms = Terms {
             kind: EntryKind::Cancel,
             restock_shipped: cancellation.restock_shipped.unwrap_or(true),
+            states_restock: cancellation.restock_shipped.is_some(),
             restock_committed: true,
             only_committed: false,
             location: None,
@@ -154,26 +162,27 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
     Ok(Outcome::Voided)
 }
 
-/// The number of shipped units that a cancellation would restock without stating that they were returned. With
-/// `strict_stock`, such a cancellation is refused.
+/// The number of shipped units that a cancellation would restock without stating that they were returned. A
+/// strict store refuses such a cancellation.
 fn presumed_back(
     context: &Context<'_>,
     cancellation: &Cancellation,
     order: &Order,
     extras: &OrderExtras,
 ) -> Result<u64, Outcome> {
-    let shop = &context.selling.shop;
-    if !shop.shipments || cancellation.restock_shipped.is_some() {
+    if !context.selling.shop.shipments || cancellation.restock_shipped.is_some() {
         return Ok(0);
     }
     let sources = extras.sources_of(order);
     let units = Units::of_rows(&order.lines);
     let counted = units.iter().filter(|line| {
-        context.counts_shipped(extras, line.item_number) && context.needed_shipping(extras, line.item_number)
+        let is_followed = context.has(Feature::NoGuesses) && context.is_followed(line.item_number);
+        (is_followed || context.counts_shipped(extras, line.item_number))
+            && context.needed_shipping(extras, line.item_number)
     });
     let mut refusal = WarehouseRefusal::new(WarehouseFault::CancellationUnclear);
     refusal.units = counted.map(|line| with_customer(&sources, line.item_number)).sum();
-    if shop.strict_stock && refusal.units > 0 { Err(Outcome::WarehouseRefused(refusal)) } else { Ok(refusal.units) }
+    if context.is_strict() && refusal.units > 0 { Err(Outcome::WarehouseRefused(refusal)) } else { Ok(refusal.units) }
 }
 
 /// The units of each item that were bought and not yet returned.
@@ -204,9 +213,10 @@ fn give_back(
             return Err(Outcome::TooLarge.into());
         }
     }
+    let mut restocking = Restocking::new(&order, extras, terms);
+    lines.iter().try_for_each(|line| restocking.check_clear(context, order.version, *line))?;
     let mut account = Account::of(&order, extras);
     let mut journal = account.book_return(&selection.units);
-    let mut restocking = Restocking::new(&order, extras, terms);
     let rows_by_item = journal.chunk_by_mut(|one, other| one.item_number == other.item_number);
     for (units, rows) in lines.iter().zip(rows_by_item) {
         share_changes(&restocking.take_back(context, *units), rows);

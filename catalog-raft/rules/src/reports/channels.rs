@@ -11,7 +11,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{Reports, postings::key_of, scan::Span, seek::Seek};
 use crate::{
-    channels::lines::units_of,
+    channels::{lines::units_of, money::unmatched_amount},
     level::Feature,
     rows::{JournalRow, OrderExtras, RowWrite, Table, id_key},
     units::kits_in,
@@ -24,6 +24,8 @@ pub(super) enum ChannelTerm<'a> {
     /// neither.
     Item(ItemNumber),
     Unmatched,
+    /// An order with an unmatched amount. Unlike `Unmatched`, that includes lines which can never match, such as fees.
+    UnmatchedAmount,
     /// The key prefix of one channel's sales totals.
     Sales(&'a str),
 }
@@ -35,6 +37,7 @@ impl ChannelTerm<'_> {
             Self::Item(item_number) => xxh3_64_with_seed(&item_number.to_be_bytes(), 4),
             Self::Unmatched => xxh3_64_with_seed(&[], 5),
             Self::Sales(code) => xxh3_64_with_seed(code.as_bytes(), 6),
+            Self::UnmatchedAmount => xxh3_64_with_seed(&[], 7),
         };
         hash.to_be_bytes()
     }
@@ -58,6 +61,7 @@ pub(super) fn channel_rows(extras: &OrderExtras, order: Version) -> impl Iterato
     let terms = terms.chain(kits_in(extras.terms.as_deref()).map(|kit| ChannelTerm::Item(kit.item_number)));
     let terms =
         terms.chain(reported.filter(|order| order.awaits_item(extras.cancelled)).map(|_| ChannelTerm::Unmatched));
+    let terms = terms.chain((unmatched_amount(extras) != 0).then_some(ChannelTerm::UnmatchedAmount));
     terms.map(move |term| RowWrite::put(Table::CustomerOrders, &key_of(term.hash(), order), &(), 24))
 }
 

@@ -125,6 +125,7 @@ impl Reports<'_> {
         let discounts = self.index_discounts(&mut sales, span, has_discounts);
         let mut rows = sales.into_rows(self);
         rows.extend(discounts);
+        rows.extend(self.index_unmatched());
         rows.extend(postings.into_rows());
         rows.extend(references);
         rows.extend(marks.into_rows(self, progress.watermark));

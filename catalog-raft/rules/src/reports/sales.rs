@@ -14,6 +14,7 @@ use super::{
     channels::channel_of,
     figures::{Column, Figures, bookings},
     periods::{Book, Sale},
+    unmatched::Unmatched,
 };
 use crate::{
     baskets::rows::label_rows,
@@ -146,7 +147,7 @@ impl Reports<'_> {
         let mut eras: Vec<_> = all_eras(&self.shop).filter(has_sales).collect();
         let latest = if eras.iter().any(|era| code(era) == self.shop.currency) { None } else { eras.last() };
         let currency = query.currency.clone().or_else(|| latest.map_or_else(|| self.shop.currency.clone(), code));
-        let others: BTreeSet<_> =
+        let mut others: BTreeSet<_> =
             eras.extract_if(.., |era| code(era) != currency).filter_map(|era| code(&era)).collect();
 
         let mut periods = vec![Figures::default(); bounds.len() - 1];
@@ -191,6 +192,14 @@ impl Reports<'_> {
         }
         if periods.iter().any(|period| period.discounted != 0) || sales.items.iter().any(|row| row.discounted != 0) {
             sales.discounted = periods.iter().map(|period| period.discounted).collect();
+        }
+        for Unmatched { period, era, amount } in self.unmatched_in(query) {
+            if code(&era) == currency {
+                sales.unmatched.resize(periods.len(), 0);
+                sales.unmatched[period] += amount;
+            } else {
+                others.extend(code(&era));
+            }
         }
         sales.discounts_known = true;
         self.name_items(&mut sales.items, items);

@@ -133,6 +133,8 @@ tables! {
     Surpluses = 22 { name: "surpluses", key_length: 8, hash: Some(Selling), access: Lookup, load: Nothing, since: Ten }
     /// The hash of a removed token → nothing.
     RemovedTokens = 23 { name: "removed_tokens", key_length: 32, hash: Some(Selling), access: InMemory, load: All, since: Ten }
+    /// Command id → [`PermanentKey`](super::PermanentKey).
+    PermanentKeys = 24 { name: "permanent_keys", key_length: 16, hash: Some(Selling), access: Lookup, load: Nothing, since: Twelve }
 }
 
 impl Table {

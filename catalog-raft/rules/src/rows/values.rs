@@ -59,6 +59,18 @@ pub struct DedupRecord {
     pub outcome: Remembered,
 }
 
+record! {
+    /// The first answer to a write whose key is never forgotten, in
+    /// [`Table::PermanentKeys`](super::Table::PermanentKeys).
+    pub struct PermanentKey: Row {
+        version: Version,
+        /// See [`DedupRecord::fingerprint`].
+        fingerprint: u64,
+        outcome: Remembered,
+    }
+    optional {}
+}
+
 /// A command's outcome as stored for duplicate detection. It is stored, so variants may only be appended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Remembered {

@@ -35,6 +35,8 @@ record! {
         had_other_parts: bool = (tag 6, level 11),
         /// Whether the item is withdrawn and needed no shipping. Its holds and its kits can still be sold.
         needed_no_shipping: bool = (tag 7, level 11),
+        /// Whether the item is off sale at a stated price of 0, and not for lack of a price.
+        has_stated_zero: bool = (tag 8, level 12),
     }
 }
 
@@ -48,6 +50,7 @@ impl StoredShelves {
             && self.remaining.is_none()
             && !self.had_other_parts
             && !self.needed_no_shipping
+            && !self.has_stated_zero
     }
 }
 

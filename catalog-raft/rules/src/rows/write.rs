@@ -170,6 +170,7 @@ pub fn derived_rows(table: Table, key: &[u8], value: &[u8]) -> io::Result<Vec<Ro
         | Table::Webhooks
         | Table::RemovedTokens
         | Table::Surpluses
+        | Table::PermanentKeys
         | Table::Unshipped
         | Table::Profiles
         | Table::Shop

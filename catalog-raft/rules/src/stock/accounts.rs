@@ -90,6 +90,8 @@ pub(crate) enum Cause {
     Delivery,
     /// A channel has reported a version of its order. This may leave units owed.
     Channel,
+    /// A shipment is cancelled whose units a count has already made free. Those that were sold again become owed.
+    CountedShipment,
     /// A count of the free and held units. This may leave units owed, and a surplus goes towards owed units afterwards.
     Count,
     /// A count of everything on the shelf, which also determines how many units are owed.
@@ -102,6 +104,6 @@ impl Cause {
     /// Whether the cause is a step of an order or a hold. Such steps do not change an untracked item's free units.
     #[inline]
     pub(super) fn is_trade(self) -> bool {
-        matches!(self, Self::Sale | Self::Fulfilment | Self::Channel)
+        matches!(self, Self::Sale | Self::Fulfilment | Self::Channel | Self::CountedShipment)
     }
 }

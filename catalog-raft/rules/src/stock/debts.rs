@@ -5,7 +5,7 @@
 
 use catalog_model::{
     ItemNumber, Line, OrderId,
-    v2::{EntryKind, LocationCode},
+    v2::{EntryKind, LocationCode, Outcome, WarehouseFault},
 };
 
 use super::{
@@ -14,7 +14,14 @@ use super::{
     figures::{RowUpdate, changed},
     unsettled::{Debt, Loss},
 };
-use crate::{context::Context, journal::add_change, level::Feature};
+use crate::{context::Context, journal::add_change, level::Feature, warehouse::refusal_of_units};
+
+/// How many units of a write-off can be among the `owed` units of their location.
+struct Absent {
+    least: u64,
+    most: u64,
+    owed: u64,
+}
 
 impl Context<'_> {
     /// Stores and journals the debts from the movements so far, attributed to `order`. Debts not recorded this way are
@@ -57,21 +64,44 @@ impl Context<'_> {
 
     /// The number of units in a write-off that count as never having been on the shelf.
     fn absent_units_of(&mut self, &Loss { item_number, ref code, units, missing, .. }: &Loss) -> u64 {
-        // Add the lost units back: they are no longer committed, but `owed` and `on_shelf` must be the figures from
-        // before the loss.
-        let (owed, on_shelf) = match self.view.shelves.remaining(item_number, code) {
-            Some(remaining) => ((self.claimed_units(item_number, code) + units).saturating_sub(remaining), remaining),
-            None => {
-                let on_shelf = self.shelf_balance(item_number, code) + units.cast_signed();
-                (self.view.shelves.owed_at(item_number, code), on_shelf.max(0).unsigned_abs())
-            }
-        };
-        let most = units.min(owed);
-        let least = (units - units.min(on_shelf)).min(most);
+        let Absent { least, most, .. } = self.absent_range(item_number, code, units, units);
         if missing.is_none() && least < most && self.has(Feature::PresumedMissing) {
             self.changes.noted.presumed_missing.push(Line { item_number, quantity: most - least });
         }
         if missing == Some(false) { least } else { most }
+    }
+
+    /// Refuses to write off the committed units `lost` if they could be missing or damaged, and `missing` does not say.
+    pub fn check_losses(
+        &self,
+        item_number: ItemNumber,
+        lost: &[(LocationCode, u64)],
+        missing: Option<bool>,
+    ) -> Result<(), Outcome> {
+        for (code, units) in lost.iter().filter(|_| missing.is_none() && self.has(Feature::NoGuesses)) {
+            let Absent { least, most, owed } = self.absent_range(item_number, code, *units, 0);
+            if least < most {
+                let refusal = refusal_of_units(WarehouseFault::LossUnclear, item_number, Some(code), owed);
+                return Err(Outcome::WarehouseRefused(refusal));
+            }
+        }
+        Ok(())
+    }
+
+    /// `uncommitted` is how many of the lost `units` no longer count as committed. They are added back, because the
+    /// figures must be those from before the loss.
+    fn absent_range(&self, item_number: ItemNumber, code: &LocationCode, units: u64, uncommitted: u64) -> Absent {
+        let (owed, on_shelf) = match self.view.shelves.remaining(item_number, code) {
+            Some(remaining) => {
+                ((self.claimed_units(item_number, code) + uncommitted).saturating_sub(remaining), remaining)
+            }
+            None => {
+                let on_shelf = self.shelf_balance(item_number, code) + uncommitted.cast_signed();
+                (self.view.shelves.owed_at(item_number, code), on_shelf.max(0).unsigned_abs())
+            }
+        };
+        let most = units.min(owed);
+        Absent { least: (units - units.min(on_shelf)).min(most), most, owed }
     }
 
     pub(super) fn change_owed(

@@ -134,6 +134,11 @@ impl Context<'_> {
             self.view.shelves.insert(item_number, row);
         }
     }
+
+    /// Sets [`StoredShelves::has_stated_zero`].
+    pub fn set_stated_zero(&mut self, item_number: ItemNumber, is_stated: bool) {
+        self.change_shelves(item_number, |row| row.has_stated_zero = is_stated);
+    }
 }
 
 /// Sets a location's units in `list`, or removes the location if `units` is 0. The location moves to the end of the

@@ -87,7 +87,7 @@ impl Context<'_> {
         let all_free = || -self.view.available_at(item_number, code).cast_signed();
         match cause {
             Cause::Sale | Cause::Fulfilment | Cause::Loss { .. } | Cause::Delivery => net,
-            Cause::Channel | Cause::Count => net.max(all_free()),
+            Cause::Channel | Cause::CountedShipment | Cause::Count => net.max(all_free()),
             Cause::ShelfCount => (net - self.view.shelves.owed_at(item_number, code).cast_signed()).max(all_free()),
             Cause::BrokenPromise { unsold } => net.max(-unsold.cast_signed()),
         }

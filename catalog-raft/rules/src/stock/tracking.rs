@@ -27,7 +27,8 @@ impl Context<'_> {
         } else {
             self.store_profile(item_number, profile);
             self.start_tracking(item_number);
-            if !self.end_following(item_number) && self.has(Feature::AllUntrackedFollowed) {
+            let was_followed = self.end_following(item_number);
+            if !was_followed && self.has(Feature::AllUntrackedFollowed) && !self.has(Feature::NoGuesses) {
                 let quantity = self.view.item(item_number).map_or(0, |item| item.quantity);
                 self.changes.noted.unfollowed.push(Line { item_number, quantity });
             }

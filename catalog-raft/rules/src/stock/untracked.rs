@@ -2,8 +2,7 @@
 //!
 //! Such a shelf has `free + committed − undeducted + drift` units. In a shop without shipments nothing is recorded,
 //! because each sale would have to write a row. A shelf also never falls below 0, because an item such as postage must
-//! never be owed. In both cases the count becomes unreliable, and the store reports that when the item is tracked
-//! again.
+//! never be owed. In both cases the count becomes unreliable, and tracking the item again needs a stock count.
 
 use catalog_model::{
     ItemNumber, MAX_NUMBER,
@@ -47,11 +46,19 @@ impl Context<'_> {
         }
     }
 
+    /// Whether the item is untracked, and the store has counted every movement of its units since it was tracked.
+    pub fn is_followed(&self, item_number: ItemNumber) -> bool {
+        let Some(since) = self.view.shelves.row(item_number).and_then(|row| row.followed_since) else { return false };
+        self.selling.shop.shipments && self.selling.shipments_since.is_none_or(|switched_on| switched_on < since)
+    }
+
     /// Stops keeping count of an untracked item's shelves. Returns whether every movement was counted until now.
     pub(super) fn end_following(&mut self, item_number: ItemNumber) -> bool {
-        let Some(since) = self.view.shelves.row(item_number).and_then(|row| row.followed_since) else { return false };
-        self.change_shelves(item_number, |row| row.followed_since = None);
-        self.selling.shop.shipments && self.selling.shipments_since.is_none_or(|switched_on| switched_on < since)
+        let was_followed = self.is_followed(item_number);
+        if self.view.shelves.row(item_number).is_some_and(|row| row.followed_since.is_some()) {
+            self.change_shelves(item_number, |row| row.followed_since = None);
+        }
+        was_followed
     }
 
     /// The units on all shelves of an item.

@@ -52,6 +52,7 @@ impl Context<'_> {
                 row.remaining = remaining;
                 row.followed_since = None;
                 row.had_other_parts = false;
+                row.has_stated_zero = false;
             });
         }
     }

@@ -1,14 +1,11 @@
 //! Orders that bypass a waiting list, such as orders that were paid for and then lost in a restore.
 
-use catalog_model::{
-    OrderId,
-    v2::{HoldState, Outcome},
-};
+use catalog_model::v2::{HoldPurchase, HoldState, Outcome};
 
 use crate::{
     context::{Context, Stop},
     currencies::inherited_mark,
-    holds::rules as holds,
+    holds::purchase::{buy, sourcing_of},
     orders::{rules as orders, supply::Supply},
     rows::{OrderExtras, OrderSource},
     sale::Sale,
@@ -17,16 +14,18 @@ use crate::{
 
 /// Turns a hold or a waiting-list entry into an order, bypassing the list. An entry is sold at the price from when it
 /// joined, and only if its customer has not left the list.
-pub(crate) fn buy_hold_or_place(context: &mut Context<'_>, id: OrderId, is_shipped: bool) -> Result<Outcome, Stop> {
+pub(crate) fn buy_hold_or_place(context: &mut Context<'_>, purchase: &HoldPurchase) -> Result<Outcome, Stop> {
+    let HoldPurchase { hold: id, shipped: is_shipped, .. } = *purchase;
     let Some(place) = context.selling.waiting.place(id).filter(|place| place.state != HoldState::Ended).cloned() else {
-        return holds::buy(context, id, Supply::Ahead, is_shipped);
+        return buy(context, purchase, Supply::Ahead);
     };
+    let sourcing = sourcing_of(context, purchase)?;
     let item_number = place.line.item_number;
     let customer = place.buyer.customer.as_deref();
     let mut sale = Sale::priced(place.rows(), place.terms);
-    sale.check_again(context, None, Supply::Ahead)?;
+    sale.check_again(context, sourcing.as_ref(), Supply::Ahead)?;
     context.check_commitment(&sale.units)?;
-    sale.allocate(context, None, Supply::Ahead, is_shipped)?;
+    sale.allocate(context, sourcing.as_ref(), Supply::Ahead, is_shipped)?;
     if customer.is_some() {
         sale.check_limits(context, customer, Supply::Ahead)?;
     }

@@ -29,6 +29,7 @@ pub(crate) fn pause_sales(context: &mut Context<'_>) {
         profile.off_sale = true;
         context.ensure_opening(item_number);
         context.set_profile(item_number, profile);
+        context.note_price(item_number, true);
         context.renew_version(item_number);
     }
     context.changes.paused.extend(items);

@@ -61,6 +61,24 @@ impl Context<'_> {
         Ok(())
     }
 
+    /// Refuses a sale that is handed over at once and names no location, if one of its items is on several shelves.
+    /// Any other order is told where to take its units, but these have already left.
+    pub fn check_handover(&self, lines: &Units, sourcing: Option<&Sourcing>) -> Result<(), Outcome> {
+        if self.selling.shop.locations.len() <= 1 || named(sourcing).is_some() || !self.has(Feature::NoGuesses) {
+            return Ok(());
+        }
+        let candidates = self.candidates(None);
+        for &Line { item_number, .. } in lines.iter() {
+            let shelves = candidates.iter().filter(|code| self.shelf_balance(item_number, code) > 0);
+            let has_shelves = self.view.is_stocked(item_number) || self.is_followed(item_number);
+            if has_shelves && self.view.requires_shipping(item_number) && shelves.count() > 1 {
+                let refusal = refusal_of_units(WarehouseFault::LocationUnclear, item_number, None, 0);
+                return Err(Outcome::WarehouseRefused(refusal));
+            }
+        }
+        Ok(())
+    }
+
     /// The locations that may supply an order, in order of preference. Named locations that no longer exist or sell, as
     /// for an ended hold, are omitted.
     pub fn candidates<'a>(&'a self, sourcing: Option<&'a Sourcing>) -> Vec<&'a LocationCode> {

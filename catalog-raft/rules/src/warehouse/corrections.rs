@@ -22,14 +22,14 @@ use crate::{
     rows::{OrderExtras, Source},
     stock::{
         Account::{Committed, Free, Outside},
-        Cause::{Fulfilment, Loss},
+        Cause::{CountedShipment, Fulfilment, Loss},
         Movement,
     },
 };
 
 /// Cancels a shipment or changes its reference. Repeating a change that was already made succeeds and does nothing.
 pub(crate) fn change_shipment(context: &mut Context<'_>, change: &ShipmentChange) -> Result<Outcome, Stop> {
-    if change.cancel == change.reference.is_some() {
+    if change.cancel == change.reference.is_some() || (change.restock.is_some() && !change.cancel) {
         return Err(Outcome::Invalid.into());
     }
     check_reference(change.reference.as_ref().and_then(Option::as_ref))?;
@@ -50,13 +50,18 @@ pub(crate) fn change_shipment(context: &mut Context<'_>, change: &ShipmentChange
         let mut journal: Vec<_> = lines.iter().map(|line| journal_line_of(&order, &extras, line)).collect();
         if change.cancel {
             check_cancellation(context, &now.sources, &lines)?;
+            for &units in lines.iter().filter(|_| change.restock.is_none()) {
+                context.check_not_counted(units, order.version, record.time_ms.unwrap_or(0))?;
+            }
             for units in &record.lines {
                 let line = journal.iter_mut().find(|line| line.item_number == units.item_number);
-                commit_again(context, &mut now.sources, units, line.expect("each item of the record has a line"));
+                let line = line.expect("each item of the record has a line");
+                commit_again(context, &mut now.sources, units, change.restock.unwrap_or(true), line);
             }
         }
         let kind = if change.cancel { EntryKind::ShipmentCancel } else { EntryKind::ShipmentChange };
         context.journal_shipment(kind, order.id, &record, journal);
+        context.record_debts(Some(order.id));
         now.keep_shipments(records);
         now.correct_references(&before, &record);
         if change.cancel && now.report.is_some() {
@@ -84,7 +89,14 @@ fn check_cancellation(context: &Context<'_>, sources: &[Source], lines: &[Line])
     Ok(())
 }
 
-fn commit_again(context: &mut Context<'_>, sources: &mut Vec<Source>, units: &Allocation, line: &mut JournalLine) {
+/// Commits shipped units to their order again. Unless `restock`, they are among the free units already.
+fn commit_again(
+    context: &mut Context<'_>,
+    sources: &mut Vec<Source>,
+    units: &Allocation,
+    restock: bool,
+    line: &mut JournalLine,
+) {
     let &Allocation { item_number, ref location, quantity } = units;
     let source = source_at(sources, item_number, location);
     source.shipped -= quantity;
@@ -99,7 +111,11 @@ fn commit_again(context: &mut Context<'_>, sources: &mut Vec<Source>, units: &Al
     }
     let code = locations::or_main_if_gone(&context.selling.shop, location);
     source_at(sources, item_number, code).committed += quantity;
-    context.move_units(line, code, Fulfilment, Movement::new(quantity, Outside, Committed));
+    if restock {
+        context.move_units(line, code, Fulfilment, Movement::new(quantity, Outside, Committed));
+    } else {
+        context.move_units(line, code, CountedShipment, Movement::new(quantity, Free, Committed));
+    }
 }
 
 /// Moves an order's unshipped units to another location. Either all lines move, or none.
@@ -119,6 +135,10 @@ pub(crate) fn reallocate(context: &mut Context<'_>, reallocation: &Reallocation)
     let lines = left_to_ship(context, &extras, &movable, lines_of(context, &extras, lines, sku_lines)?)?;
     for line in lines.iter().filter(|line| context.view.is_stocked(line.item_number)) {
         check_free_units(context, &movable, line, to)?;
+    }
+    for &Line { item_number, quantity } in lines.iter().filter(|_| !restock) {
+        let lost = take_committed(&mut movable.clone(), item_number, quantity, None);
+        context.check_losses(item_number, &lost, reallocation.missing)?;
     }
 
     let mut journal = Vec::with_capacity(lines.len());

@@ -9,6 +9,7 @@ use catalog_model::{
 use super::{locations, refusal_of_units};
 use crate::{
     context::Context,
+    level::Feature,
     stock::{
         Account::{Free, Outside, Promised},
         Cause, Movement,
@@ -22,6 +23,8 @@ pub(crate) struct Delivery<'a> {
     pub location: Option<&'a LocationCode>,
     pub promised: bool,
     pub arrived: Option<bool>,
+    /// See [`ItemPatch::presumes_arrival`](catalog_model::v2::ItemPatch::presumes_arrival).
+    pub presumes_arrival: bool,
     pub accept_shortage: bool,
 }
 
@@ -89,7 +92,13 @@ impl Delivery<'_> {
             }
             (false, units) if change < 0 => plan.moves = removal(context, item, units, location)?,
             (false, units) => {
-                // By default, assume that a delivery fulfils the promise. Treating it as additional stock would put the
+                if context.has(Feature::NoGuesses) && units > 0 && self.arrived.is_none() && !self.presumes_arrival {
+                    let expected = if location.is_some() { promised } else { shelves.promised(item_number) };
+                    if expected > 0 {
+                        return refuse(WarehouseFault::DeliveryUnclear, expected);
+                    }
+                }
+                // Otherwise assume that a delivery fulfils the promise. Treating it as additional stock would put the
                 // promised units on sale twice.
                 let arrived = if self.arrived == Some(false) { 0 } else { units.min(promised) };
                 let is_presumed = arrived > 0 && self.arrived.is_none();

@@ -7,7 +7,7 @@ use catalog_model::{
 };
 
 use super::locations::locations_of;
-use crate::{context::Context, items::view::View, selling::Selling};
+use crate::{context::Context, items::view::View, level::Feature, selling::Selling};
 
 impl View {
     /// The free units of an item at a location. A kit has no units of its own.
@@ -81,6 +81,9 @@ impl Context<'_> {
     /// Adds a note to the response if a withdrawn item had the same SKU as this item and still has committed units,
     /// which may lie on the same shelf.
     pub fn note_withdrawn_twin(&mut self, item_number: ItemNumber) {
+        if self.has(Feature::NoGuesses) {
+            return;
+        }
         let Some(sku) = self.view.profiles.get(item_number).and_then(|profile| profile.sku.as_ref()) else { return };
         for item_number in self.view.shelves.withdrawn_with(sku) {
             let line = Line { item_number, quantity: self.view.shelves.committed(item_number) };
