@@ -5,7 +5,7 @@
 //!
 //! The child is this same program, started with [`ARGUMENT`]. Its standard input has a line with the `Job`, then the
 //! file, then one line for each page of the store's items, and finally a line with `null`. Its standard output is the
-//! preview.
+//! preview, or an array of a count sheet's revisions if the job lacks the moves since then.
 //!
 //! # Invariants
 //!
@@ -175,7 +175,8 @@ fn serve(mut input: impl BufRead) -> anyhow::Result<()> {
     let pages = std::iter::from_fn(|| next_line(&mut input).map_err(|error| failure = Some(error)).ok()?);
     let preview = import_plan::preview(&file[..], &choices, &job.store, pages);
     failure.map_or(Ok(()), Err)?;
-    Ok(io::stdout().write_all(&to_vec(&preview))?)
+    let output = if preview.unread_revisions.is_empty() { to_vec(&preview) } else { to_vec(&preview.unread_revisions) };
+    Ok(io::stdout().write_all(&output)?)
 }
 
 fn next_line<T: serde::de::DeserializeOwned>(input: &mut impl BufRead) -> anyhow::Result<T> {

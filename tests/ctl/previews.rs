@@ -96,6 +96,24 @@ async fn both_imports_give_the_same_store() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_count_sheet_is_outdated_once_its_shelf_has_moved_and_in_another_store() {
+    let (cluster, other) = tokio::join!(empty_store("preview-sheet"), empty_store("preview-sheet-other"));
+    for store in [&cluster, &other] {
+        import(store, "", "item_number,title,topic,cost,quantity\n1,Mug,t,5,0\n").await;
+    }
+    let sheet = export(&cluster, "programs&location=main").await;
+    assert_eq!(sheet, ctl(&cluster, &["export", "--location", "main"]).await.expect(0).out);
+    let counted = sheet.replace(",0,0\n", ",0,1\n");
+    assert_eq!(import(&cluster, "", &counted).await["requests"][0]["body"]["counts"][0]["if_on_shelf"], 0);
+    ctl(&cluster, &["buy", "1"]).await.expect(0);
+    for (store, why) in [(&cluster, "units have arrived and left"), (&other, "from another store")] {
+        let again = preview(store, "", &counted).await;
+        assert_eq!(again["requests"], json!([]));
+        assert!(again["errors"][0]["detail"].as_str().unwrap().contains(why), "{again}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_bad_file_gets_its_reason_and_the_front_end_lives() {
     let cluster = empty_store("preview-bad").await;
     let front_end = cluster.cluster.pid("frontend-1");
@@ -129,7 +147,7 @@ async fn a_lack_of_memory_is_never_blamed_on_the_file() {
     let rows = (0..16_000).map(|n| format!("S{n},Mug,1.50,2,{}\n", "x".repeat(2000)));
     let file = "sku,title,price,stock,description\n".to_owned() + &String::from_iter(rows);
     for mebibytes in (24..=120).step_by(12) {
-        let store = json!({"currency": null, "locations": [], "strict_stock": false});
+        let store = json!({"currency": null, "locations": []});
         let job = json!({"query": [], "store": store, "file_bytes": file.len(), "memory_bytes": mebibytes << 20});
         let mut command = tokio::process::Command::new(binaries().unwrap().join("frontend"));
         command.arg("--read-item-file").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());

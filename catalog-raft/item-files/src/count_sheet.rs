@@ -1,21 +1,30 @@
 //! Writes the sheet on which staff record a stock count of one location. Importing the filled-in sheet applies the
 //! count.
 
+use catalog_model::v2::Cursor;
+
 use crate::{
     For, StoredItem,
     profile_cells::identifier,
+    shelf_moves::{REVISION_COLUMN, write_revision},
     write::{end, write_names, write_spreadsheet_text},
 };
 
-/// A writer of the stock count sheet for the location with this code.
+/// A writer of the stock count sheet for one location.
 #[derive(Debug, Clone)]
-pub struct CountSheet(pub String);
+pub struct CountSheet {
+    /// The location's code.
+    pub location: String,
+    /// The journal's newest entry before the items were read. Each row has it, so that it outlasts any sorting.
+    pub revision: Cursor,
+}
 
 impl CountSheet {
     /// Writes the header row. Item names go in a column `label`, because an import treats a file with `title` as a list
     /// of products.
     pub fn write_header(&self, to: &mut Vec<u8>, reader: For) {
-        write_names(to, reader, &["item_number", "sku", "label", "expected", &format!("on_shelf:{}", self.0)]);
+        let counted = format!("on_shelf:{}", self.location);
+        write_names(to, reader, &["item_number", "sku", "label", REVISION_COLUMN, "expected", &counted]);
     }
 
     /// Writes the row of one item. Kits and untracked items get no row.
@@ -30,7 +39,8 @@ impl CountSheet {
         let label =
             item.profile.options.iter().fold(item.title.clone(), |label, (_, value)| format!("{label} / {value}"));
         write_spreadsheet_text(to, &label);
-        to.extend(format!(",{0},{0}", item.units(Some(&self.0), true)).bytes());
+        let units = item.units(Some(&self.location), true);
+        to.extend(format!(",{},{units},{units}", write_revision(self.revision)).bytes());
         end(to, reader, false);
     }
 }

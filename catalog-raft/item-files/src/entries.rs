@@ -20,17 +20,17 @@ mod variants;
 
 use std::{
     cell::LazyCell,
-    collections::{HashMap, HashSet},
+    collections::{BTreeSet, HashMap, HashSet},
 };
 
-use catalog_model::v2::Sells;
+use catalog_model::v2::{Cursor, Sells};
 use money::Currency;
 
 pub(crate) use self::entry::Debt;
 pub use self::entry::Entry;
 use self::{composites::Composites, locations::RowJoiner, numbers::Separators, own_keys::Claims, reader::Reader};
 use crate::{
-    AllLocations, BadRows, Faults, Options, Remedy, Sheet, WARNING,
+    AllLocations, BadRows, Faults, Options, Remedy, Sheet, ShelfMoves, WARNING,
     bad_rows::{Cause, RowError},
     field::Field,
     notes::Notes,
@@ -62,6 +62,8 @@ pub struct Entries {
     /// Pairs of an item number and an earlier price of that item. In an export without `exported_state`, such a price
     /// shows that the row is outdated.
     pub former_prices: HashSet<(u64, u64)>,
+    /// The shelves that have moved since the [revisions](Entries::revisions) of a count sheet.
+    pub moves: ShelfMoves,
     /// Questions about the file that do not stop a script: see [`Plan::doubts`](crate::Plan::doubts).
     pub doubts: Vec<Faults>,
     pub(crate) options: Options,
@@ -86,6 +88,11 @@ pub struct Entries {
 }
 
 impl Entries {
+    /// The revisions that the rows of a count sheet carry. Empty for any other file.
+    pub fn revisions(&self) -> BTreeSet<Cursor> {
+        self.entries.iter().filter_map(|entry| entry.revision).collect()
+    }
+
     /// Whether the file is in the store's own format but lacks `exported_state`, which would show which items have
     /// changed since the export.
     pub fn is_export_without_state(&self) -> bool {
@@ -203,6 +210,7 @@ impl Sheet {
             summary: self.summary(&entries, pricing),
             ambiguous_quantities: mapping.ambiguous_quantities(),
             former_prices: HashSet::new(),
+            moves: ShelfMoves::default(),
             doubts,
             options: self.options.clone(),
             bad_rows,

@@ -85,6 +85,8 @@ pub enum Field {
     Plain(&'static str),
     /// The stock that the store had when a count sheet was made.
     Expected,
+    /// The store's revision when a count sheet was made.
+    SheetRevision,
     /// Whether the other system sells the item at its till.
     AtTill,
     /// Whether the price is entered at the till.

@@ -44,6 +44,7 @@ mod record;
 mod remarks;
 mod rows;
 mod sheet;
+mod shelf_moves;
 mod split;
 mod stored_item;
 mod summary;
@@ -73,6 +74,7 @@ pub use plan::{Count, KIT_QUANTITIES, Plan, REVERTED_PRICES, Receipt, Step, find
 pub use raw_sheet::RawSheet;
 pub use rows::{Found, Row, Rows};
 pub use sheet::Sheet;
+pub use shelf_moves::ShelfMoves;
 pub use stored_item::StoredItem;
 pub use values::check_cost_currency;
 pub use write::{For, write_header, write_row, write_spreadsheet_text};

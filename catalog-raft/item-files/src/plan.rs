@@ -23,7 +23,7 @@ pub use self::{
     kits::KIT_QUANTITIES,
 };
 use self::{counts::Counter, doubts::Doubts};
-use crate::{BadRows, Entries, Entry, Faults, ITEM_FIELDS, Places, StoredItem, notes::Notes};
+use crate::{BadRows, Entries, Entry, Faults, ITEM_FIELDS, Places, StoredItem, ZeroPrice, notes::Notes};
 
 const DEFAULT_TOPIC: &str = "Other";
 
@@ -64,7 +64,7 @@ pub struct Plan<'a> {
     /// Sentences that tell the user what the import decided.
     pub notes: Vec<String>,
     /// The question whether the file's quantities include units that are sold and not shipped, if that matters and is
-    /// unknown. The counts assume that such units are not included.
+    /// unknown. A plan with this question must not be carried out.
     pub unclear: Option<Faults>,
     /// Questions to ask an interactive user. For scripts, the plan already follows the default answer and has a warning
     /// about it.
@@ -84,8 +84,9 @@ impl<'a> Plan<'a> {
         let index = keys::Index::of(store);
         let mut plan = Self::default();
         let mut notes = Notes::default();
-        let mut counter = Counter::new(&file, sets_stock);
+        let mut counter = Counter::new(&mut file, sets_stock);
         let mut doubts = Doubts::new(&mut file);
+        let is_zero_free = file.options.zero_price == Some(ZeroPrice::Free);
         plan.bad_rows = file.bad_rows;
         plan.doubts = file.doubts;
         let mut rows =
@@ -121,9 +122,10 @@ impl<'a> Plan<'a> {
         }
         index.assign_skus(&mut rows, &mut plan);
         kits::settle(&mut rows, store, &mut plan, &mut notes)?;
+        let mut good_rows = plan.kept + rows.len() as u64;
         for (mut entry, before) in rows {
             let line = entry.line;
-            doubts.check_price(&entry, before);
+            doubts.check_price(&entry, before, &mut notes);
             debts::settle(&mut entry, before, sets_stock, &mut notes);
             if fit_attributes(&mut entry.profile, before.map_or(&Profile::default(), |item| &item.profile)) {
                 notes.add("rows with attributes that are too long, which were left out", line);
@@ -131,22 +133,27 @@ impl<'a> Plan<'a> {
             let row = match before {
                 None => {
                     doubts.settle_stock(&mut entry);
-                    Some(addition(entry, &mut notes))
+                    Some(addition(entry, is_zero_free, &mut notes))
                 }
                 Some(item) => {
                     if sets_stock && !file.is_partial && entry.on_hand.is_some() {
                         entry.profile.tracked.get_or_insert(true);
                     }
-                    let counts = counter.count(&entry, item, &mut notes);
-                    if plan.bad_rows.are_skipped()
-                        && let Some(why) = counter.shortage(&counts)
-                    {
+                    let mut error = missing_price(&entry, item).or_else(|| counter.missing_count(&entry, item));
+                    let counts = if error.is_none() { counter.count(&entry, item, &mut notes) } else { Vec::new() };
+                    if plan.bad_rows.are_skipped() {
+                        error = error.or_else(|| counter.shortage(&counts));
+                    }
+                    if let Some(why) = error {
+                        good_rows -= 1;
                         plan.bad_rows.add(line, &item.title, why);
                         // The skipped item gets no new SKU, so it must keep its old SKU.
                         plan.releases.retain(|release| release.before != Some(item));
                         continue;
                     }
                     plan.counts.extend(counts);
+                    // Only a count turns tracking on.
+                    entry.profile.tracked.take_if(|is_tracked| *is_tracked);
                     update(entry, item, &mut notes)
                 }
             };
@@ -155,6 +162,9 @@ impl<'a> Plan<'a> {
                 None if plan.counts.last().is_some_and(|count| before == Some(count.before)) => plan.only_counted += 1,
                 None => plan.kept += 1,
             }
+        }
+        if !plan.bad_rows.are_skipped() {
+            plan.bad_rows.check(good_rows > 0)?;
         }
         plan.unclear = counter.finish()?;
         plan.doubts.extend(doubts.questions());
@@ -170,7 +180,7 @@ impl<'a> Plan<'a> {
 
     /// The number of existing items whose price changes.
     pub fn changed_prices(&self) -> u64 {
-        self.steps.iter().filter(|step| step.before.is_some() && !step.row.keep_cost).count() as u64
+        self.steps.iter().filter(|step| step.before.is_some_and(|item| item.cost != step.row.cost)).count() as u64
     }
 }
 
@@ -190,7 +200,13 @@ fn fit_attributes(patch: &mut ProfilePatch, before: &Profile) -> bool {
     patch.attributes.len() < count
 }
 
-fn addition(entry: Entry, notes: &mut Notes) -> NewItem {
+/// The error message if the row puts an item on sale that may never have had a price, and gives it none.
+fn missing_price(entry: &Entry, item: &StoredItem) -> Option<String> {
+    let why = "the row puts an item on sale that has no price: give it one, which is 0 if the item is free";
+    (item.may_be_unpriced() && entry.profile.on_sale == Some(true) && entry.cost.is_none()).then(|| why.to_owned())
+}
+
+fn addition(entry: Entry, is_zero_free: bool, notes: &mut Notes) -> NewItem {
     let mut profile = Profile::default().patched(&entry.profile);
     let has_stock = entry.on_hand.is_some() || entry.is_kit();
     profile.untracked = !entry.profile.tracked.unwrap_or(has_stock || entry.in_stock == Some(false));
@@ -208,6 +224,8 @@ fn addition(entry: Entry, notes: &mut Notes) -> NewItem {
     let title = entry.title.unwrap_or_default();
     let topic = entry.topic.unwrap_or_else(|| DEFAULT_TOPIC.into());
     let mut row = NewItem::new(entry.item_number, title, topic, entry.cost.unwrap_or(0), entry.on_hand.unwrap_or(0));
+    // Exports, also this store's, write 0 for a draft that has no price yet.
+    row.keep_cost = entry.cost.is_none() || row.cost == 0 && profile.off_sale && !is_zero_free;
     row.per_customer = entry.per_customer.filter(Option::is_some);
     let stock = entry.locations.into_iter().filter_map(|(code, units)| Some((code, units?)));
     row.elsewhere = stock.filter(|(code, units)| **code != *MAIN && *units > 0).collect();
@@ -235,13 +253,8 @@ fn update(mut entry: Entry, item: &StoredItem, notes: &mut Notes) -> Option<NewI
         entry.title.take_if(|title| item.title == format!("{title} - {options}"));
     }
     let mut profile = item.profile.patched(&entry.profile);
-    if item.profile.off_sale && item.cost == 0 {
-        // An item that is off sale at a cost of 0 may never have had a price. It stays off sale unless the file has a
-        // price, so that it does not become free.
-        profile.off_sale |= entry.cost.is_none();
-        if entry.cost > Some(0) && entry.profile.on_sale.is_none() {
-            notes.add("items that get their first price, but are still not on sale", entry.line);
-        }
+    if item.may_be_unpriced() && entry.cost > Some(0) && entry.profile.on_sale.is_none() {
+        notes.add("items that get their first price, but are still not on sale", entry.line);
     }
     if item.profile.off_sale && !profile.off_sale {
         // Warn, because a restore takes limited sales off sale on purpose, and another system's file would resume them
@@ -266,7 +279,7 @@ fn update(mut entry: Entry, item: &StoredItem, notes: &mut Notes) -> Option<NewI
         row.topic = topic;
         row.keep_topic = false;
     }
-    if let Some(cost) = entry.cost.filter(|cost| *cost != same.cost) {
+    if let Some(cost) = entry.cost.filter(|cost| *cost != same.cost || item.may_be_unpriced() && !profile.off_sale) {
         row.cost = cost;
         row.keep_cost = false;
         if is_large_change(item.cost, cost) {

@@ -42,6 +42,11 @@ impl StoredItem {
         !self.profile.parts.is_empty()
     }
 
+    /// Whether the item may never have had a price. It then goes on sale only in a row that states one.
+    pub(crate) fn may_be_unpriced(&self) -> bool {
+        self.profile.off_sale && self.cost == 0
+    }
+
     /// The parts of a kit. Each is named by its SKU if it has one, and otherwise by its item number.
     pub fn parts(&self) -> Vec<NewPart> {
         let parts = self.profile.parts.iter().map(|part| match self.part_skus.get(&part.item_number) {
@@ -56,6 +61,13 @@ impl StoredItem {
     pub fn units(&self, location: Option<&str>, is_shelf: bool) -> u64 {
         let goods = |there: &LocationStock| (there.available + there.held).saturating_sub(there.promised + there.owed);
         self.stock(location).iter().map(|there| if is_shelf { there.on_shelf() } else { goods(there) }).sum()
+    }
+
+    /// The figure that the store compares the condition of a count with: `on_shelf` if `is_shelf`, and otherwise
+    /// `on_hand`. A count without a location is of `main`.
+    pub fn recorded(&self, location: Option<&str>, is_shelf: bool) -> u64 {
+        let figure = |there: &LocationStock| if is_shelf { there.on_shelf() } else { there.available + there.held };
+        self.stock(Some(location.unwrap_or(MAIN))).iter().map(figure).sum()
     }
 
     /// The units that the item would have on hand if it were tracked, at one location or at all locations.

@@ -16,6 +16,7 @@ pub mod prices;
 pub mod progress;
 pub mod questions;
 mod reading;
+pub mod refusals;
 pub mod review;
 pub mod rows;
 pub mod send;

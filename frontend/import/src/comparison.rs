@@ -9,14 +9,13 @@ use crate::{Choices, PastDeliveries, Shape, words};
 #[derive(Debug)]
 pub struct Comparison {
     pub shape: Shape,
-    is_strict: bool,
     columns: String,
 }
 
 impl Comparison {
-    /// Collects the facts about `sheet`. `is_strict` is the shop's setting `strict_stock`.
-    pub fn of(sheet: &Sheet, is_strict: bool) -> Self {
-        Self { shape: Shape::of(sheet), is_strict, columns: sheet.columns() }
+    /// Collects the facts about `sheet`.
+    pub fn of(sheet: &Sheet) -> Self {
+        Self { shape: Shape::of(sheet), columns: sheet.columns() }
     }
 
     /// Returns the import plan, and the delivery's name if the file is a delivery. `past` is used only for deliveries.
@@ -65,7 +64,7 @@ impl Comparison {
         if choices.asks {
             Faults::ask_all(std::mem::take(&mut plan.doubts))?;
         }
-        match plan.unclear.take_if(|_| self.is_strict || choices.asks) {
+        match plan.unclear.take() {
             Some(question) => Err(question),
             None => Ok((plan, None)),
         }

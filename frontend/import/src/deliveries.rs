@@ -15,7 +15,10 @@ use item_files::{Faults, Plan, Receipt, Remedy, WARNING};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_128;
 
-use crate::{BATCH_ROWS, requests::request, words::quoted};
+use crate::{
+    requests::{batches_of_items, request, stock_batch},
+    words::quoted,
+};
 
 const REASON_PREFIX: &str = "delivery ";
 /// The number of recent deliveries that are searched for one with mostly the same rows, which may be an earlier version
@@ -140,13 +143,7 @@ impl PastDeliveries {
 /// The requests that add the receipts of the delivery `name`. All locations of one item go into the same request, so
 /// that the item is added completely or not at all.
 pub fn delivery_requests(receipts: &[Receipt<'_>], name: &str) -> Vec<PreviewRequest> {
-    let mut batches: Vec<Vec<&Receipt<'_>>> = Vec::new();
-    for of_item in receipts.chunk_by(|one, next| one.item.item_number == next.item.item_number) {
-        match batches.last_mut().filter(|batch| batch.len() + of_item.len() <= BATCH_ROWS) {
-            Some(batch) => batch.extend(of_item),
-            None => batches.push(of_item.iter().collect()),
-        }
-    }
+    let batches = batches_of_items(receipts, |receipt| receipt.item.item_number);
     let row = |receipt: &&Receipt<'_>| StockRow {
         item_number: Some(receipt.item.item_number.into()),
         location: receipt.location.as_deref().map(Into::into),
@@ -157,7 +154,7 @@ pub fn delivery_requests(receipts: &[Receipt<'_>], name: &str) -> Vec<PreviewReq
     let requests = batches.into_iter().map(|batch| {
         let counts = batch.iter().map(row).collect();
         let reason = Some(format!("{REASON_PREFIX}{name}"));
-        let body = StockBatch { counts, end_holds: None, accept_shortage: None, reason };
+        let body = StockBatch { reason, ..stock_batch(counts) };
         let request = request("POST", "/v1/stock:batch", &body, batch.iter().map(|receipt| receipt.line).collect());
         PreviewRequest { key: Some(format!("delivery-{:032x}", xxh3_128(request.body.get().as_bytes()))), ..request }
     });

@@ -7,6 +7,7 @@ mod comparison;
 mod deliveries;
 mod inquiry;
 mod items;
+mod moves;
 mod options;
 mod preview;
 mod requests;
@@ -18,10 +19,11 @@ pub use comparison::Comparison;
 pub use deliveries::{PastDeliveries, delivery_requests};
 pub use inquiry::{Inquiry, keeps_rows};
 pub use items::{Keys, stored};
+pub use moves::MoveReader;
 pub use options::{
     Choices, PLACEHOLDER, parse_all_locations, parse_arrived, parse_blank_stock, parse_changed_items, parse_count_kind,
     parse_decimal, parse_delivery, parse_encoding, parse_zero_price,
 };
 pub use preview::{StoreFacts, preview, shown_rows};
-pub use requests::{BATCH_BYTES, BATCH_ROWS, count_row, location_request, row_of};
+pub use requests::{BATCH_BYTES, BATCH_ROWS, CountRequest, location_request, row_of};
 pub use shape::Shape;

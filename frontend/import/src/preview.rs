@@ -7,7 +7,7 @@ use http_api::json::{
 };
 use item_files::{
     Count, Faults, Outline, OutlineColumn, OutlineRow, OutlineSheet, Places, Plan, Pricing, RawSheet, Receipt, Remedy,
-    Sheet, Step, StoredItem, TOLD, WARNING, field_names,
+    Sheet, ShelfMoves, Step, StoredItem, TOLD, WARNING, field_names,
 };
 use money::Currency;
 use serde::{Deserialize, Serialize};
@@ -28,10 +28,12 @@ pub struct StoreFacts {
     /// The code of the shop's currency.
     pub currency: Option<String>,
     pub locations: Vec<Location>,
-    pub strict_stock: bool,
     /// The store's earlier deliveries. Empty unless the file is a delivery.
     #[serde(default)]
     pub deliveries: PastDeliveries,
+    /// The moves since a count sheet's revisions. `None` until a first preview has named the `unread_revisions`.
+    #[serde(default)]
+    pub moves: Option<ShelfMoves>,
 }
 
 impl StoreFacts {
@@ -65,8 +67,9 @@ pub fn preview(
     let (mut goes_on, outline, mut preview) = read();
     let mut places = outline.places.clone();
     while goes_on {
-        let later;
-        (goes_on, later, _) = read();
+        let (has_more, later, assumed) = read();
+        goes_on = has_more;
+        preview.unread_revisions.extend(assumed.unread_revisions);
         if places.is_empty() {
             places = later.places;
         }
@@ -74,12 +77,8 @@ pub fn preview(
     preview.translated = outline.is_translated || inquiry.choices.reading.translates;
     preview.questions = inquiry.questions.into_iter().map(|faults| question(faults, &places)).collect();
     preview.choices = preview.questions.first().map(|first| first.choices.clone()).unwrap_or_default();
-    // Report the questions as errors only if no plan was made. A plan has at most the question about sold, unshipped
-    // units, which is not an error.
-    if preview.added + preview.updated + preview.kept == 0 {
-        preview.error_count = preview.questions.iter().map(|one| one.error_count).sum();
-        preview.errors = preview.questions.iter().flat_map(|one| one.errors.clone()).take(TOLD).collect();
-    }
+    preview.error_count = preview.questions.iter().map(|one| one.error_count).sum();
+    preview.errors = preview.questions.iter().flat_map(|one| one.errors.clone()).take(TOLD).collect();
     for request in &mut preview.requests {
         request.sheets = request.lines.iter().filter_map(|line| places.split(*line).0.map(Into::into)).collect();
         request.lines.iter_mut().for_each(|line| *line = places.split(*line).1);
@@ -131,12 +130,16 @@ fn plan(
     Seen { items, has_any }: &mut Seen,
     preview: &mut ImportPreview,
 ) -> Result<(), Faults> {
-    let comparison = Comparison::of(&sheet, store.strict_stock);
+    let comparison = Comparison::of(&sheet);
     let currency = store.currency.as_deref().and_then(Currency::from_code);
     preview.notes.extend_from_slice(sheet.notes());
     let mut file = sheet.entries(Pricing::Store(currency))?;
     preview.image_origins = file.image_origins();
     preview.summary = std::mem::take(&mut file.summary);
+    match &store.moves {
+        Some(moves) => file.moves = moves.clone(),
+        None => preview.unread_revisions = file.revisions(),
+    }
     let keys = Keys::of(&file.entries);
     let known = store.known_locations();
     for page in pages {
@@ -157,7 +160,7 @@ fn plan(
     let new_locations: Vec<_> = new_locations.iter().map(Into::into).collect();
     preview.requests = requests(&plan, shape, shape.modes(choices.existing, None).0, &new_locations);
     preview.requests.extend(delivery.into_iter().flat_map(|name| delivery_requests(&plan.receipts, &name)));
-    plan.unclear.map_or(Ok(()), Err)
+    Ok(())
 }
 
 fn question(faults: Faults, places: &Places) -> PreviewQuestion {
@@ -192,9 +195,10 @@ pub fn shown_rows(plan: &Plan<'_>, currency: Option<Currency>) -> Vec<PreviewRow
         Some(item) => row(step.line, "update", &item.title, words::changes(item, &step.row, price)),
         None => row(step.line, "add", &step.row.title, words::addition(&step.row, price)),
     };
-    let of_count = |Count { line, before, on_hand, stored, location, .. }: &Count<'_>| {
+    let of_count = |Count { line, before, on_hand, stored, location, starts_tracking, .. }: &Count<'_>| {
         let place = location.as_ref().map_or_else(String::new, |code| format!(" at {code}"));
-        row(*line, "count", &before.title, format!("stock{place} {stored} -> {on_hand}"))
+        let tracking = if *starts_tracking { ", tracked from now on" } else { "" };
+        row(*line, "count", &before.title, format!("stock{place} {stored} -> {on_hand}{tracking}"))
     };
     let [changed, added] = [changed, added].map(|steps| steps.into_iter().take(MAX_SHOWN).map(of_step));
     let of_receipt = |receipt: &Receipt<'_>| row(receipt.line, "receive", &receipt.item.title, words::receipt(receipt));

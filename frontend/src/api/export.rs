@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use catalog_model::v2::{Data, ItemQuery, ReadScope, SaleFilter, Shop};
+use catalog_model::v2::{Cursor, Data, ItemQuery, JournalQuery, ReadScope, SaleFilter, Shop};
 use futures::{StreamExt, TryStreamExt, stream};
 use http_api::{
     backend::{Backend, ReadOptions, request::Call},
+    journal::read_page,
     locations::{of_shop, parse_code},
     refusals::{BAD_REQUEST, no_such_location},
     response::{Handled, Refused},
@@ -35,8 +36,15 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
     let prices = prices.map_err(|why| Refused::new(&BAD_REQUEST, format!("prices: {why}")))?;
     let (shop, origin) = read_shop(&front).await?;
     let currency = shop.currency.as_deref().and_then(Currency::from_code);
-    let sheet = call.query("location").map(|code| count_sheet(&shop, code)).transpose()?;
-    let name = sheet.as_ref().map_or_else(|| "items".to_owned(), |CountSheet(code)| format!("count-{code}"));
+    let (sheet, min_revision) = match call.query("location") {
+        Some(code) => {
+            let location = known_location(&shop, code)?;
+            let (revision, read_at) = newest_entry(&front, origin.revision).await?;
+            (Some(CountSheet { location, revision }), read_at)
+        }
+        None => (None, origin.revision),
+    };
+    let name = sheet.as_ref().map_or_else(|| "items".to_owned(), |sheet| format!("count-{}", sheet.location));
     let balances = sheet.is_none()
         && (has_any(&front, origin.revision, |query| query.owed = true).await?
             || has_any(&front, origin.revision, |query| query.promised = true).await?);
@@ -48,7 +56,7 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
         Some(sheet) => sheet.write_header(&mut header, reader),
         None => columns.write_header(&mut header, reader),
     }
-    let mut pages = Box::pin(pages(front.clone(), origin.revision, move |items| {
+    let mut pages = Box::pin(pages(front.clone(), min_revision, move |items| {
         let mut rows = Vec::new();
         items.into_iter().map(stored).for_each(|item| match &sheet {
             Some(sheet) => sheet.write_row(&mut rows, reader, &item),
@@ -79,8 +87,15 @@ async fn has_any(front: &Front, min_revision: u64, filter: fn(&mut ItemQuery)) -
     }
 }
 
-fn count_sheet(shop: &Shop, code: &str) -> Result<CountSheet, Refused> {
+/// The cursor of the journal's newest entry, and the revision at which it was read.
+async fn newest_entry(front: &Front, min_revision: u64) -> Result<(Cursor, u64), Refused> {
+    let options = ReadOptions { linearizable: false, min_revision };
+    let (page, origin) = read_page(front, &JournalQuery::new(None, 1, true), options, front.deadline()).await?;
+    Ok((page.entries.first().map_or(Cursor::START, |entry| entry.cursor), origin.revision))
+}
+
+fn known_location(shop: &Shop, code: &str) -> Result<String, Refused> {
     let code = parse_code(code).map_err(|why| Refused::new(&BAD_REQUEST, why))?;
     let exists = of_shop(shop).iter().any(|location| location.code == code);
-    if exists { Ok(CountSheet(code.to_string())) } else { Err(no_such_location(&code).into()) }
+    if exists { Ok(code.to_string()) } else { Err(no_such_location(&code).into()) }
 }

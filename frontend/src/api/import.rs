@@ -1,17 +1,19 @@
 //! `POST /v1/items:preview`: receives an item file, and passes it to a child process that builds the preview.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
+use catalog_model::v2::{Cursor, JournalQuery};
 use http_api::{
     backend::{Backend, ReadOptions, request::Call},
     journal::{parse_query, read_page},
     json::to_vec,
     page::MAX_PAGE,
-    refusals::{BAD_REQUEST, OVERLOADED},
+    refusals::{BAD_REQUEST, CURSOR_GONE, OVERLOADED},
     response::{Handled, Refused},
 };
 use hyper::StatusCode;
-use import_plan::{Choices, PastDeliveries, StoreFacts};
+use import_plan::{Choices, MoveReader, PastDeliveries, StoreFacts};
+use item_files::ShelfMoves;
 use tokio::time::{Instant, timeout};
 
 use super::item_pages::{pages, read_shop, with_origin};
@@ -41,10 +43,32 @@ pub async fn preview(front: &Arc<Front>, mut call: Call) -> Handled {
     let deliveries =
         if choices.reading.is_delivery { deliveries(front, origin.revision).await? } else { PastDeliveries::default() };
     let currency = shop.currency.as_deref().map(Into::into);
-    let store = StoreFacts { currency, locations, strict_stock: shop.strict_stock, deliveries };
-    let pages = pages(front.clone(), origin.revision, |items| to_vec(&items));
-    let preview = file_reader::read((file, query), store, pages).await?;
+    let mut store = StoreFacts { currency, locations, deliveries, moves: None };
+    let items = || pages(front.clone(), origin.revision, |items| to_vec(&items));
+    let mut preview = file_reader::read((file.clone(), query.clone()), store.clone(), items()).await?;
+    // Only the child can find a count sheet's revisions, and only this process can read the journal.
+    if let Ok(revisions) = serde_json::from_slice::<BTreeSet<Cursor>>(&preview) {
+        store.moves = Some(moves(front, revisions, origin.revision).await?);
+        preview = file_reader::read((file, query), store, items()).await?;
+    }
     Ok(with_origin(front, origin, reply::json(StatusCode::OK, preview)))
+}
+
+/// Reads which shelves have moved since the `revisions` of a count sheet.
+async fn moves(front: &Front, revisions: BTreeSet<Cursor>, min_revision: u64) -> Result<ShelfMoves, Refused> {
+    let Some((mut reader, mut after)) = MoveReader::since(revisions) else { return Ok(ShelfMoves::default()) };
+    let options = ReadOptions { linearizable: false, min_revision };
+    loop {
+        let query = JournalQuery::new(Some(after), MAX_PAGE, false);
+        let page = match read_page(front, &query, options, front.deadline()).await {
+            Err(refused) if refused.problem().code == CURSOR_GONE.code => return Ok(ShelfMoves::default()),
+            other => other?.0,
+        };
+        if !reader.add(&page.entries.iter().map(Into::into).collect::<Vec<_>>(), page.more) {
+            return Ok(reader.finish());
+        }
+        after = page.next;
+    }
 }
 
 async fn deliveries(front: &Front, min_revision: u64) -> Result<PastDeliveries, Refused> {

@@ -125,11 +125,13 @@ async fn a_table_of_unknown_columns_gets_in_and_out() {
     admin.post("/v1/orders", super::basket("ada", 1, 1)).await;
     admin.imports("Import 3 items", "Imported: 1 new, 1 changed").await;
     admin.sees(DIALOG, "withdrawn: 1 row (line 3)").await;
+    // The count does not undo the sale since the preview.
+    admin.sees(DIALOG, "so it was left alone: 1 row (line 2)").await;
     admin.click("#admin-dialog a").await;
     admin.sees(VIEW, "2 items").await;
     let rows = admin.download("Export").await;
     let cells: Vec<_> = rows.iter().map(|row| ["title", "price", "quantity"].map(|name| row[name].as_str())).collect();
-    assert_eq!(cells, [["Mug", "13.00", "9"], ["Pan", "0.05", "5"]]);
+    assert_eq!(cells, [["Mug", "13.00", "2"], ["Pan", "0.05", "5"]]);
 
     // Long rows go in several requests, and the one whose response is lost is repeated as it was.
     admin.visit("import", "Choose a file").await;

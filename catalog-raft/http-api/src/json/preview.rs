@@ -1,7 +1,8 @@
 //! Documents of `/v1/items:preview`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use catalog_model::v2::Cursor;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
@@ -30,8 +31,7 @@ pub struct ImportPreview {
     pub errors: Vec<PreviewError>,
     /// The total number of errors in the file.
     pub error_count: u64,
-    /// The possible ways to read the file, if it is ambiguous. If the preview also has `requests`, the choices ask
-    /// which units the file's stock figures include.
+    /// The possible ways to read the file, if it is ambiguous.
     pub choices: Vec<PreviewChoice>,
     /// The questions to answer before the file can be imported, in order. An answer may lead to further questions.
     #[serde(default)]
@@ -70,6 +70,9 @@ pub struct ImportPreview {
     pub rows: Vec<PreviewRow>,
     /// The HTTP requests that perform the import, in order.
     pub requests: Vec<PreviewRequest>,
+    /// The revisions of a count sheet, if the journal must be read from them on before the preview is made again.
+    #[serde(skip)]
+    pub unread_revisions: BTreeSet<Cursor>,
 }
 
 /// A column of an item file.

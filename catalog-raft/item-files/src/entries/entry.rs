@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_model::v2::{NewPart, Profile, ProfilePatch};
+use catalog_model::v2::{Cursor, NewPart, Profile, ProfilePatch};
 
 use crate::{Access, ITEM_FIELDS};
 
@@ -38,6 +38,8 @@ pub struct Entry {
     /// The stock that the store had when the count sheet was made: see
     /// [`Field::Expected`](crate::field::Field::Expected).
     pub(crate) expected: Option<u64>,
+    /// The store's revision when the count sheet was made.
+    pub(crate) revision: Option<Cursor>,
     pub(crate) in_stock: Option<bool>,
     pub(crate) per_customer: Option<Option<u64>>,
     pub(crate) profile: ProfilePatch,

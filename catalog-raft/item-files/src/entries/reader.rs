@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use catalog_model::v2::{MAX_OPTION_BYTES, NewPart, Profile};
+use catalog_model::v2::{Cursor, MAX_OPTION_BYTES, NewPart, Profile};
 
 use super::{
     Entry, Pricing, Variant,
@@ -16,6 +16,7 @@ use crate::{
     mapping::Mapping,
     notes::Notes,
     remarks::Remarks,
+    shelf_moves::parse_revision,
     table::Line,
     values,
 };
@@ -92,6 +93,7 @@ impl<'a> Reader<'a> {
             entry.on_hand = on_hand.flatten();
             is_stock_cleared = on_hand.is_none();
             entry.expected = self.units_in(line, mapping.cell(line, Field::Expected))?;
+            entry.revision = self.revision(line)?;
             if mapping.all_locations.is_some() {
                 self.read_locations(line, &mut entry)?;
             }
@@ -136,6 +138,12 @@ impl<'a> Reader<'a> {
             return Err(format!("options need distinct names, and at most {MAX_OPTION_BYTES} bytes in all").into());
         }
         Ok(entry)
+    }
+
+    fn revision(&self, line: &Line) -> Result<Option<Cursor>, String> {
+        let Some(cell) = self.mapping.cell(line, Field::SheetRevision) else { return Ok(None) };
+        let wrong = || format!("{}: leave this cell as it was exported", self.mapping.quote(cell));
+        parse_revision(cell.text()).map(Some).ok_or_else(wrong)
     }
 
     /// Turns the error for a non-numeric price or quantity into a warning and `None`, if the user has chosen

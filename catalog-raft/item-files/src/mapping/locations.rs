@@ -15,6 +15,7 @@ use crate::{
     formats::{Concern, Locations},
     header::plain,
     notes::WARNING,
+    shelf_moves::REVISION_COLUMN,
     table::Line,
 };
 
@@ -39,6 +40,9 @@ pub struct LocationColumns {
 
 impl Mapping {
     pub(super) fn locate(&mut self, lines: &mut Vec<Line>, options: &Options) -> Result<(), Undecided> {
+        if let Some(column) = self.find(REVISION_COLUMN).first() {
+            self.fields.insert(Field::SheetRevision, *column);
+        }
         let own = self.own_columns().map_err(|why| (why, Vec::new()))?;
         if !own.is_empty() {
             return self.take_own_columns(own, options);

@@ -2,7 +2,14 @@
 
 use catalog_model::v2::{LocationCode, MAIN};
 
-use crate::{Entries, Entry, Faults, Remedy, StoredItem, notes::Notes};
+use crate::{
+    Entries, Entry, Faults, Remedy, ShelfMoves, StoredItem,
+    notes::Notes,
+    shelf_moves::{REVISION_COLUMN, write_revision},
+};
+
+const UNKNOWN_REVISION: &str = "the store cannot tell what has moved since the sheet was made, because the sheet is \
+    from another store, from before a restore, or too old: export a new sheet, and enter the counts that are still true";
 
 /// A stock count: a row that sets the stock of an existing item.
 #[derive(Debug)]
@@ -15,9 +22,11 @@ pub struct Count<'a> {
     pub stored: u64,
     /// The location that was counted, if the file names one.
     pub location: Option<LocationCode>,
-    /// The units on the shelf that a count sheet expects. The store refuses the count if that number has changed, as
-    /// when a parcel leaves during the import.
-    pub if_on_shelf: Option<u64>,
+    /// The count's condition: the [recorded](StoredItem::recorded) figure. The store refuses the count if that has
+    /// changed, as when a unit is sold or a parcel leaves during the import.
+    pub condition: u64,
+    /// Whether the count turns tracking on. All such counts of an item must be in one request.
+    pub starts_tracking: bool,
 }
 
 impl Count<'_> {
@@ -36,18 +45,20 @@ pub(super) struct Counter {
     accepts_shortage: bool,
     ends_holds: bool,
     unclear: Option<Faults>,
+    moves: ShelfMoves,
     outdated: Faults,
 }
 
 impl Counter {
-    pub fn new(file: &Entries, sets_stock: bool) -> Self {
-        let &Entries { is_shelf, is_without_committed, is_own_format, accepts_shortage, ends_holds, .. } = file;
+    pub fn new(file: &mut Entries, sets_stock: bool) -> Self {
+        let moves = std::mem::take(&mut file.moves);
+        let Entries { is_shelf, is_without_committed, is_own_format, accepts_shortage, ends_holds, .. } = *file;
         let is_clear = is_shelf || is_without_committed;
-        Self { sets_stock, is_shelf, is_clear, is_own_format, accepts_shortage, ends_holds, ..Self::default() }
+        Self { sets_stock, is_shelf, is_clear, is_own_format, accepts_shortage, ends_holds, moves, ..Self::default() }
     }
 
     /// Fails if rows of a count sheet are outdated. Otherwise returns the question whether the quantities include sold,
-    /// unshipped units, if it must be asked.
+    /// unshipped units, if it must be answered.
     pub fn finish(self) -> Result<Option<Faults>, Faults> {
         if self.outdated.count > 0 { Err(self.outdated) } else { Ok(self.unclear) }
     }
@@ -68,10 +79,11 @@ impl Counter {
                 before.units(location, self.is_shelf)
             }
         };
-        let if_on_shelf = if self.is_shelf { entry.expected } else { None };
+        let starts_tracking = starts_tracking(entry, before);
         let counts = entry.stock().map(|(location, on_hand)| {
             let stored = stored(location.as_deref());
-            Count { line, before, on_hand, stored, location, if_on_shelf }
+            let condition = before.recorded(location.as_deref(), self.is_shelf);
+            Count { line, before, on_hand, stored, location, condition, starts_tracking }
         });
         let mut counts: Vec<_> = counts.collect();
         let differs = |count: &Count<'_>| count.on_hand != count.stored;
@@ -81,21 +93,41 @@ impl Counter {
             }
             return Vec::new();
         }
+        let is_needed = |count: &Count<'_>| differs(count) || starts_tracking;
         // Ask even if the number is unchanged, because as a shelf count it would mean different stock. Only in the
         // store's own export is an unchanged number known to be the stored value.
         let is_open =
-            |count: &&Count<'_>| !self.is_clear && count.committed() > 0 && (differs(count) || !self.is_own_format);
+            |count: &&Count<'_>| !self.is_clear && count.committed() > 0 && (is_needed(count) || !self.is_own_format);
         if let Some(count) = counts.iter().find(is_open) {
-            let what =
-                "counted items with units that are sold and not shipped (if the count has those, add --count on-shelf)";
-            notes.warn(what, line);
             self.unclear.get_or_insert_with(|| question(count));
         }
-        counts.retain(|count| differs(count) && self.is_current(count, entry.expected, notes));
-        if !counts.is_empty() && before.profile.untracked && entry.profile.tracked != Some(true) {
+        counts.retain(|count| is_needed(count) && self.is_current(count, entry, notes));
+        if !counts.is_empty() && before.profile.untracked && !starts_tracking {
             notes.warn("counted items that stay untracked, so they never run out", line);
         }
         counts
+    }
+
+    /// The error message if the row turns tracking on without a count of each location that has units of the item. The
+    /// sales of an untracked item do not lower its stock, so the stored figures would offer sold units.
+    pub fn missing_count(&self, entry: &Entry, item: &StoredItem) -> Option<String> {
+        if !starts_tracking(entry, item) {
+            return None;
+        }
+        let is_counted = |code: &str| entry.stock().any(|(location, _)| location.as_deref().unwrap_or(MAIN) == code);
+        let uncounted = item.stock(None).into_iter().find(|there| {
+            let units = there.available + there.held + there.committed + there.owed;
+            units + item.unsold_units(Some(&there.location)) > 0 && !is_counted(&there.location)
+        });
+        let step = match uncounted {
+            _ if entry.on_hand.is_none() => "give the row a quantity".to_owned(),
+            _ if !self.sets_stock => "add --stock set".to_owned(),
+            Some(there) => format!("give its quantity at {} too", there.location),
+            None => return None,
+        };
+        Some(format!(
+            "the row turns tracking on, which needs a count: {step}, or leave tracking off with --column tracked="
+        ))
     }
 
     /// The error message if the store would refuse these counts, because they are lower than the sold or held units.
@@ -116,27 +148,44 @@ impl Counter {
         })
     }
 
-    /// Whether the stock is unchanged since the count sheet was made. An outdated row is not applied, because it would
-    /// undo the arrivals and departures since then.
-    fn is_current(
-        &mut self,
-        &Count { line, on_hand, stored, .. }: &Count<'_>,
-        expected: Option<u64>,
-        notes: &mut Notes,
-    ) -> bool {
-        let Some(expected) = expected.filter(|expected| *expected != stored) else { return true };
-        if on_hand == expected {
+    /// Whether the shelf has not moved since the count sheet was made. An outdated row is not applied, because it would
+    /// undo the arrivals and departures since then. Only the revision shows moves that cancel each other out.
+    fn is_current(&mut self, count: &Count<'_>, entry: &Entry, notes: &mut Notes) -> bool {
+        let &Count { line, before, on_hand, stored, .. } = count;
+        let location = count.location.as_deref().unwrap_or(MAIN);
+        let has_moved =
+            entry.revision.map_or(Some(false), |revision| self.moves.has_moved(before.item_number, location, revision));
+        let other_figure = entry.expected.filter(|expected| *expected != stored);
+        if has_moved == Some(false) && other_figure.is_none() {
+            return true;
+        }
+        if entry.expected == Some(on_hand) && !count.starts_tracking {
             let what = "unedited rows whose stock has changed since the sheet was made, left as the store has them";
             notes.warn(what, line);
-        } else {
-            let why = format!(
-                "the stock has gone from {expected} to {stored} since the sheet was made: check that {on_hand} are there now, \
-                 and write {stored} under expected"
-            );
-            self.outdated.add(line, why);
+            return false;
         }
+        if has_moved.is_none() {
+            self.outdated.add(line, UNKNOWN_REVISION.to_owned());
+            return false;
+        }
+        let change = match other_figure {
+            Some(expected) => format!("the stock has gone from {expected} to {stored}"),
+            None => "units have arrived and left".to_owned(),
+        };
+        let revision = entry.revision.and(self.moves.present);
+        let cells = [
+            other_figure.map(|_| format!("{stored} under expected")),
+            revision.map(|revision| format!("{} under {REVISION_COLUMN}", write_revision(revision))),
+        ];
+        let cells = Vec::from_iter(cells.into_iter().flatten()).join(" and ");
+        let why = format!("{change} since the sheet was made: check that {on_hand} are there now, and write {cells}");
+        self.outdated.add(line, why);
         false
     }
+}
+
+fn starts_tracking(entry: &Entry, item: &StoredItem) -> bool {
+    item.profile.untracked && entry.profile.tracked == Some(true)
 }
 
 fn question(count: &Count<'_>) -> Faults {

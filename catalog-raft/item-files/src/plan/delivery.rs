@@ -2,10 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use catalog_model::{
-    MAX_NUMBER,
-    v2::{LocationCode, MAIN},
-};
+use catalog_model::{MAX_NUMBER, v2::LocationCode};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{
@@ -113,8 +110,7 @@ impl<'a> Plan<'a> {
             if item.profile.untracked {
                 notes.warn_of("delivered items that are not tracked, so they never run out", *line, &item.title);
             }
-            let units: u64 =
-                item.stock(Some(location.as_deref().unwrap_or(MAIN))).iter().map(|there| there.promised).sum();
+            let units: u64 = item.stock(location.as_deref()).iter().map(|there| there.promised).sum();
             *arrived = if units > 0 { file.options.has_arrived } else { None };
             if units > 0 && arrived.is_none() {
                 promised

@@ -14,6 +14,7 @@ pub(super) struct Doubts {
     changed_items: Option<ChangedItems>,
     former_prices: HashSet<(u64, u64)>,
     asks_about_zero: bool,
+    is_own_format: bool,
     blank: Faults,
     free: Faults,
     changed: Faults,
@@ -25,7 +26,8 @@ impl Doubts {
             blank_stock: file.options.blank_stock,
             changed_items: file.options.changed_items,
             former_prices: std::mem::take(&mut file.former_prices),
-            asks_about_zero: file.options.zero_price.is_none() && !file.is_own_format,
+            asks_about_zero: file.options.zero_price.is_none(),
+            is_own_format: file.is_own_format,
             blank: Faults { has_one_cause: true, ..Faults::default() },
             free: Faults { has_one_cause: true, ..Faults::default() },
             changed: Faults::default(),
@@ -47,12 +49,19 @@ impl Doubts {
     }
 
     /// Records a question if the row would put an item on sale at a price of 0, unless the item is already on sale for
-    /// free.
-    pub fn check_price(&mut self, entry: &Entry, item: Option<&StoredItem>) {
+    /// free. In the store's own format, a 0 is in doubt only if the export may have written it for an item without a
+    /// price.
+    pub fn check_price(&mut self, entry: &Entry, item: Option<&StoredItem>, notes: &mut Notes) {
+        if self.is_own_format && !item.is_some_and(StoredItem::may_be_unpriced) {
+            return;
+        }
         let was_on_sale = item.is_none_or(|item| !item.profile.off_sale);
         let was_free = item.is_some_and(|item| item.cost == 0) && was_on_sale;
         if self.asks_about_zero && entry.cost == Some(0) && entry.profile.on_sale.unwrap_or(was_on_sale) && !was_free {
             let title = item.map_or(entry.label(), |item| &item.title);
+            if self.is_own_format {
+                notes.warn_of("items that go on sale at a price of 0, which are free", entry.line, title);
+            }
             self.free
                 .add(entry.line, format!("the price of \"{}\" is 0, which may mean free or unknown", shown(title)));
         }

@@ -1,6 +1,6 @@
 //! Kits in files: the cell of parts, round trips, stock that is not theirs, and Loyverse's composite items.
 
-use catalog_model::v2::{Action, NewPart, Withdrawal};
+use catalog_model::v2::{Action, Cursor, NewPart, Withdrawal};
 use fuzzing::{fuzz, spoil, spoilings};
 use item_files::{
     ChangedItems, CountSheet, Currency, ExportColumns, For, Options, Plan, Pricing, Sheet, StoredItem, parse_parts,
@@ -127,7 +127,7 @@ fn what_a_kit_shows_is_never_stock() {
     assert!(!export(&items[1..], For::Programs, Some(Decimal::Point)).contains("parts"));
 
     let mut sheet = Vec::new();
-    CountSheet("main".into()).write_row(&mut sheet, For::Programs, &items[0]);
+    CountSheet { location: "main".into(), revision: Cursor::START }.write_row(&mut sheet, For::Programs, &items[0]);
     assert!(sheet.is_empty());
     let note = Sheet::open(&b"sku,qty\nSIX,2\nCAN,1\n"[..], &Options { is_delivery: true, ..Options::default() });
     let refusal = Plan::of_delivery(note.unwrap().entries(Pricing::FormOnly).unwrap(), &items).unwrap_err();

@@ -17,7 +17,7 @@ mod workbooks;
 
 use catalog_model::{
     CommandId, Existing, KeyOrigin,
-    v2::{Action, Command, ItemPatch},
+    v2::{Action, Command, CountRow, StockCount},
 };
 use catalog_rules::MemoryStore;
 use item_files::{Currency, Faults, Options, Plan, Pricing, Sheet, StoredItem};
@@ -64,9 +64,10 @@ impl Shop {
         notes.extend([&entries.summary[..], &entries.notes].concat());
         let plan = Plan::new(entries, &items, Existing::Update, true)?;
         for count in plan.counts {
-            let mut patch = ItemPatch::new(count.before.item_number);
-            patch.add_quantity = Some(count.on_hand as i64 - count.before.quantity as i64);
-            self.apply(Action::ChangeItem(patch));
+            let mut row = CountRow::new(count.before.item_number, count.on_hand);
+            row.if_on_hand = Some(count.condition);
+            row.tracked = count.starts_tracking;
+            self.apply(Action::CountStock(StockCount::new(vec![row])));
         }
         for step in plan.releases.into_iter().chain(plan.steps) {
             self.apply(Action::ImportItems { items: vec![step.row], existing: Existing::Update });

@@ -22,7 +22,8 @@ fn a_partial_file_changes_only_what_it_has() {
 fn absent_columns_change_nothing_and_make_nothing_free() {
     let mut shop = Shop::with("id,sku,name,category,price,qty,brand\n1,A,a,t,5,2,b\n2,B,b,t,,1,b\n");
     let before = shop.items();
-    shop.import("id,name,published\n1,a,yes\n2,b,yes\n").unwrap();
+    says(&shop.import("id,name,published\n1,a,yes\n2,b,yes\n").unwrap_err(), "file:3: the row puts an item on sale");
+    shop.import("id,name,published\n1,a,yes\n2,b,no\n").unwrap();
     assert_eq!(shop.items(), before);
 }
 

@@ -20,7 +20,7 @@ use tempfile::SpooledTempFile;
 use super::{Tools, lookup::Prices, warehouse};
 use crate::{
     failure::Failure,
-    import::listing::each_page,
+    import::{journal, listing::each_page},
     output::{many, note},
 };
 
@@ -55,9 +55,8 @@ pub async fn export(
     {
         return Err(Failure::refused(format_args!("there is no location {code}: see catalogctl location")));
     }
-    let sheet = location.map(CountSheet);
     let Some(path) = file.filter(|path| !["-", "/dev/stdout"].map(Path::new).contains(path)) else {
-        let (csv, summary) = collect(tools, reader, prices, sheet).await?;
+        let (csv, summary) = collect(tools, reader, prices, location).await?;
         let mut csv = BufReader::new(csv);
         let mut chunk = Vec::new();
         while !csv.fill_buf().map_err(not_collected)?.is_empty() {
@@ -78,7 +77,7 @@ pub async fn export(
     };
     let replaces = fs::metadata(path).is_ok_and(|data| data.is_file() && data.len() > 0);
     // Never overwrite a file with a count sheet: it may be an earlier sheet whose counts have not been imported yet.
-    if replaces && sheet.is_some() {
+    if replaces && location.is_some() {
         return Err(Failure::refused(format_args!("{name} exists: remove it, or write elsewhere")));
     }
     if replaces
@@ -89,7 +88,7 @@ pub async fn export(
             "{name} exists and is not an item file: remove it, or write elsewhere"
         )));
     }
-    let (mut csv, summary) = collect(tools, reader, prices, sheet).await?;
+    let (mut csv, summary) = collect(tools, reader, prices, location).await?;
     let mut draft = Replacement::begin(path, 0o666).map_err(failed)?;
     io::copy(&mut csv, &mut draft).map_err(failed)?;
     draft.commit().map_err(failed)?;
@@ -112,10 +111,10 @@ async fn collect(
     tools: &Tools,
     reader: For,
     prices: Option<Decimal>,
-    sheet: Option<CountSheet>,
+    location: Option<String>,
 ) -> Result<(SpooledTempFile, Summary), Failure> {
-    if let Some(sheet) = sheet {
-        return collect_sheet(tools, reader, &sheet).await;
+    if let Some(location) = location {
+        return collect_sheet(tools, reader, location).await;
     }
     let Prices(currency) = Prices::of(&tools.shop(false).await?);
     let mut pages = SpooledTempFile::new(IN_MEMORY);
@@ -140,7 +139,9 @@ async fn collect(
     Ok((csv(pages, columns, reader).map_err(not_collected)?, Summary { rows, revision, scheduled }))
 }
 
-async fn collect_sheet(tools: &Tools, reader: For, sheet: &CountSheet) -> Result<(SpooledTempFile, Summary), Failure> {
+async fn collect_sheet(tools: &Tools, reader: For, location: String) -> Result<(SpooledTempFile, Summary), Failure> {
+    let (revision, read_at) = journal::newest_entry(&tools.store).await?;
+    let sheet = CountSheet { location, revision };
     let mut csv = SpooledTempFile::new(IN_MEMORY);
     let mut chunk = Vec::new();
     let mut rows = 0;
@@ -150,7 +151,7 @@ async fn collect_sheet(tools: &Tools, reader: For, sheet: &CountSheet) -> Result
         items.into_iter().for_each(|item| sheet.write_row(&mut chunk, reader, &stored(item)));
         csv.write_all(&std::mem::take(&mut chunk)).map_err(not_collected)
     };
-    let revision = each_page(&tools.store, 0, keep).await?;
+    let revision = each_page(&tools.store, read_at, keep).await?;
     csv.rewind().map_err(not_collected)?;
     Ok((csv, Summary { rows, revision, scheduled: Vec::new() }))
 }

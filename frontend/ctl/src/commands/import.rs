@@ -20,10 +20,11 @@ use crate::{
         batches::{self, Batch, Batches},
         check::{Checked, TOLD},
         counts::{self, Stopped, Wanted, WantedCount},
-        plan,
+        journal, plan,
         planned::{self, Planned},
         prices,
         progress::Tracker,
+        refusals,
         review::review,
         rows::{Found, Row, Rows, Unreadable},
         send::{self, NotDone, Refused},
@@ -31,6 +32,10 @@ use crate::{
     },
     output::{self, Output, note, rows_are},
 };
+
+/// The caution for starting again after some stock was set.
+const RECOUNT: &str =
+    ", which sets all stock again: first remove the rows whose stock was set, or correct their quantities";
 
 /// The result of an import.
 #[derive(Debug, Serialize)]
@@ -148,15 +153,7 @@ async fn carry_out(
         return Ok(());
     };
     note(&stock_progress);
-    if stock_progress.unsure.is_empty() {
-        return Ok(());
-    }
-    let items: Vec<String> = stock_progress.unsure.iter().map(u64::to_string).collect();
-    Err(Failure::unknown(format_args!(
-        "it is unknown whether the stock of some items was set before the interruption, so it was left alone; count these \
-         items, and use catalogctl set-stock: {}",
-        items.join(", ")
-    )))
+    stock_progress.check_complete()
 }
 
 /// The state of one execution of the `import` command.
@@ -179,7 +176,10 @@ impl Run<'_> {
         let rows = || Rows::new(source.again()?).map_err(|at| source.changed(&at));
         if stock == Stock::Set {
             let wanted: Wanted<'_> = match self.planned {
-                Some(planned) => Box::new(planned.wanted().map(Ok)),
+                Some(planned) => {
+                    let moves = journal::moves(&self.tools.store, planned.checked_until.into_iter().collect()).await?;
+                    Box::new(planned.wanted(moves).map(Ok))
+                }
                 None => {
                     let mut rows = rows()?;
                     Box::new(std::iter::from_fn(move || rows.read()).map(|found| {
@@ -207,10 +207,13 @@ impl Run<'_> {
                 )),
                 Stopped::NotSaved(error) => self.with_progress(source.not_saved(&error)),
                 Stopped::Failed(RequestError::Refused { problem, .. }) => {
-                    let why = advice::of(&problem);
                     let progress = self.progress();
+                    if let Some(why) = refusals::explain(&problem) {
+                        let next = if self.tracker.stock_summary().is_empty() { "" } else { RECOUNT };
+                        return Failure::refused(format_args!("{why}\n{progress}; then run this again with --restart{next}"));
+                    }
+                    let why = advice::of(&problem);
                     Failure::refused(match &*problem.code {
-                        "stock-changed" => format!("{why}\n{progress}; --restart lists the rows to count again"),
                         "below-committed" => format!("{why}\n{progress}; --restart --bad-rows skip leaves such rows out"),
                         _ => self.so_far(&why),
                     })
@@ -351,14 +354,22 @@ impl Run<'_> {
             text += &format!("\n... and {others} more");
         }
         text += &format!("\n{}; ", self.progress());
-        text + if !self.tracker.stock_summary().is_empty() {
-            "correct the file, and run this again with --restart --existing update, but without --stock set, which would bring \
-             back units that were sold since"
+        let first = if refused.has_remedy { "then" } else { "correct the file, and" };
+        text + &if !self.tracker.stock_summary().is_empty() {
+            format!(
+                "{first} run this again with --restart --existing update, but without --stock set, which would bring back \
+                 units that were sold since"
+            )
         } else if self.tracker.is_begun() {
-            "correct the file, and run this again with --restart --existing keep, which skips rows that are in, or with \
-             --restart --existing update"
+            format!(
+                "{first} run this again with --restart --existing keep, which skips rows that are in, or with --restart \
+                 --existing update"
+            )
+        } else if refused.has_remedy {
+            "then run this again".to_owned()
         } else {
             "correct the file, or choose what to do with existing items: --existing keep or --existing update"
+                .to_owned()
         }
     }
 }

@@ -5,16 +5,21 @@
 //! idempotency key before it is sent, and the next run repeats exactly that request. Once the store may have forgotten
 //! the key, only items that have not changed since are counted. The condition `if_on_hand` cannot replace this: an item
 //! that is set from 0 to 10 and then sells out is at 0 again.
+//!
+//! Each count has the figure that the import has seen as its condition. An item whose stock has changed since then is
+//! left out and reported, because the file cannot know of that change.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,
+    iter::Peekable,
     time::{Duration, SystemTime},
 };
 
+use catalog_model::v2::MAX_LOCATIONS;
 use futures::{StreamExt, stream};
-use http_api::json::{Counted, StockBatch, StockRow};
-use import_plan::{BATCH_ROWS, count_row, stored};
+use http_api::json::{Counted, StockBatch};
+use import_plan::{BATCH_ROWS, CountRequest, stored};
 use item_files::{KIT_QUANTITIES, Places, StoredItem};
 
 use super::{
@@ -64,7 +69,11 @@ pub struct WantedCount {
     pub is_shelf: bool,
     /// Whether the request states explicitly that `on_hand` excludes units that are sold but not shipped.
     pub without_committed: bool,
-    pub if_on_shelf: Option<u64>,
+    /// The store's figure when the plan was made. Without a plan, the figure is read just before the count.
+    pub condition: Option<u64>,
+    /// Whether the shelf of a count sheet's row has moved since the plan was made.
+    pub is_outdated: bool,
+    pub starts_tracking: bool,
 }
 
 /// One batch of consecutive stock counts from the file, keyed by item number and location.
@@ -79,12 +88,13 @@ pub type Wanted<'a> = Box<dyn Iterator<Item = Result<WantedCount, Unreadable>> +
 /// Returns why the work stopped. The next run of the import resumes at that point.
 pub async fn count_all(
     store: &Store,
-    mut rows: Wanted<'_>,
+    rows: Wanted<'_>,
     places: &Places,
     options: &CountOptions,
     tracker: &mut Tracker,
     mut report: impl FnMut(u64),
 ) -> Result<(), Stopped> {
+    let mut rows = rows.peekable();
     for _ in 0..tracker.stock_progress().rows {
         let _ = rows.next();
     }
@@ -103,8 +113,19 @@ pub async fn count_all(
     }
 }
 
-fn next_part(rows: &mut Wanted<'_>) -> Result<Part, Unreadable> {
-    rows.take(BATCH_ROWS).map(|row| row.map(|count| ((count.item_number, count.location.clone()), count))).collect()
+/// Takes the rows of the next batch. The counts that turn an item's tracking on stay together.
+fn next_part(rows: &mut Peekable<Wanted<'_>>) -> Result<Part, Unreadable> {
+    let mut part = Part::new();
+    let mut last_item = None;
+    while part.len() < BATCH_ROWS {
+        let has_room = part.len() + MAX_LOCATIONS <= BATCH_ROWS;
+        let must_wait =
+            |count: &WantedCount| count.starts_tracking && !has_room && last_item != Some(count.item_number);
+        let Some(count) = rows.next_if(|row| !row.as_ref().is_ok_and(must_wait)).transpose()? else { break };
+        last_item = Some(count.item_number);
+        part.insert((count.item_number, count.location.clone()), count);
+    }
+    Ok(part)
 }
 
 /// Sets the stock for one batch of counts.
@@ -115,49 +136,79 @@ async fn count_part(
     options: &CountOptions,
     tracker: &mut Tracker,
 ) -> Result<(), Stopped> {
-    if let Some(pending) = tracker.stock_progress().pending.clone()
-        && pending.sent_at.elapsed().is_ok_and(|age| age < KEY_LIFETIME)
-        && send(store, tracker, pending, true).await?.is_ok()
-    {
-        return Ok(());
+    let mut earlier = Vec::new();
+    if let Some(pending) = tracker.stock_progress().pending.clone() {
+        earlier.clone_from(&pending.counts);
+        if pending.sent_at.elapsed().is_ok_and(|age| age < KEY_LIFETIME)
+            && send(store, tracker, pending, true).await?.is_ok()
+        {
+            return Ok(());
+        }
     }
-    let current = read_stock(store, part).await.map_err(Stopped::Failed)?;
+    let mut current = read_stock(store, part).await.map_err(Stopped::Failed)?;
     let is_kit = |wanted: &&WantedCount| current.get(&wanted.item_number).is_some_and(|(item, _)| item.is_kit());
     let skipped: Vec<_> = part.values().filter(is_kit).filter(|wanted| wanted.on_hand > 0).collect();
     if let Some(first) = skipped.first() {
         warn(format_args!("{KIT_QUANTITIES}: {} (first in line {})", skipped.len(), places.line(first.line)));
     }
-    let count = |wanted: &WantedCount| {
-        let &WantedCount { item_number, on_hand, ref location, is_shelf, without_committed, if_on_shelf, .. } = wanted;
-        let (item, revision) = current.get(&item_number).filter(|(item, _)| !item.is_kit())?;
-        let there = item.locations.iter().find(|there| Some(&*there.location) == location.as_deref());
-        let held = there.map_or(item.held, |there| there.held);
-        let before = ItemStock { on_hand: item.units(location.as_deref(), is_shelf), held, revision: *revision };
-        let location = location.clone();
-        Some(Count { item_number, location, is_shelf, without_committed, if_on_shelf, on_hand, before })
-    };
-    let mut counts: Vec<Count> =
-        part.values().filter_map(count).filter(|count| count.on_hand != count.before.on_hand).collect();
-    let progress = tracker.stock_progress();
-    if let Some(forgotten) = progress.pending.take() {
-        let touched = counts.iter().filter(|count| !forgotten.counts.contains(count));
-        progress.unsure.extend(touched.map(|count| count.item_number));
+    // Each further round leaves out at least one more item.
+    loop {
+        let mut counts = Vec::from_iter(part.values().filter_map(|wanted| needed_count(wanted, &current)));
+        let progress = tracker.stock_progress();
+        if let Some(forgotten) = progress.pending.take() {
+            let is_untouched = |count: &Count| {
+                forgotten.counts.iter().any(|old| old.has_shelf_of(count) && old.before == count.before)
+            };
+            progress.unsure.extend(counts.iter().filter(|count| !is_untouched(count)).map(|count| count.item_number));
+        }
+        counts.retain(|count| !progress.unsure.contains(&count.item_number));
+        let has_moved = |count: &&Count| {
+            let wanted = &part[&(count.item_number, count.location.clone())];
+            let seen = wanted.condition.or_else(|| earlier.iter().find(|old| old.has_shelf_of(count))?.condition);
+            wanted.is_outdated || seen.is_some_and(|seen| Some(seen) != count.condition)
+        };
+        progress.moved.extend(counts.iter().filter(has_moved).map(|count| count.item_number));
+        counts.retain(|count| !progress.moved.contains(&count.item_number));
+        if counts.is_empty() {
+            return Ok(());
+        }
+        let batch = PendingCount {
+            key: key::fresh(),
+            sent_at: SystemTime::now(),
+            options: options.clone(),
+            counts: counts.clone(),
+        };
+        let Err(problem) = send(store, tracker, batch, false).await? else { return Ok(()) };
+        let named = counts.iter().find(|count| problem.fields["item_number"] == count.item_number);
+        match (&*problem.code, named) {
+            ("stock-changed", Some(count)) => tracker.stock_progress().moved.insert(count.item_number),
+            ("below-held", _) => return Err(Stopped::BelowHeld(below_held(part, &counts, &problem))),
+            _ => return Err(Stopped::Failed(RequestError::Refused { problem, doubt: false })),
+        };
+        earlier = counts;
+        current = read_stock(store, part).await.map_err(Stopped::Failed)?;
     }
-    counts.retain(|count| !progress.unsure.contains(&count.item_number));
-    if counts.is_empty() {
-        return Ok(());
-    }
-    let batch = PendingCount {
-        key: key::fresh(),
-        sent_at: SystemTime::now(),
-        options: options.clone(),
-        counts: counts.clone(),
-    };
-    match send(store, tracker, batch, false).await? {
-        Ok(()) => Ok(()),
-        Err(problem) if problem.code == "below-held" => Err(Stopped::BelowHeld(below_held(part, &counts, &problem))),
-        Err(problem) => Err(Stopped::Failed(RequestError::Refused { problem, doubt: false })),
-    }
+}
+
+/// The count for a row, on condition of the `current` stock. `None` if the row would change nothing.
+fn needed_count(wanted: &WantedCount, current: &BTreeMap<u64, (StoredItem, u64)>) -> Option<Count> {
+    let &WantedCount { item_number, on_hand, is_shelf, without_committed, .. } = wanted;
+    let location = wanted.location.as_deref();
+    let (item, revision) = current.get(&item_number).filter(|(item, _)| !item.is_kit())?;
+    let there = item.locations.iter().find(|there| Some(&*there.location) == location);
+    let held = there.map_or(item.held, |there| there.held);
+    let before = ItemStock { on_hand: item.units(location, is_shelf), held, revision: *revision };
+    let starts_tracking = wanted.starts_tracking && item.profile.untracked;
+    (on_hand != before.on_hand || starts_tracking).then(|| Count {
+        item_number,
+        location: wanted.location.clone(),
+        is_shelf,
+        without_committed,
+        condition: Some(item.recorded(location, is_shelf)),
+        starts_tracking,
+        on_hand,
+        before,
+    })
 }
 
 /// Saves a batch of counts in the progress file, and sends it. The inner error is a definite refusal. After a failure,
@@ -168,11 +219,13 @@ async fn send(
     batch: PendingCount,
     was_sent: bool,
 ) -> Result<Result<(), Problem>, Stopped> {
-    let row = |&Count { item_number, ref location, is_shelf, without_committed, if_on_shelf, on_hand, .. }| StockRow {
-        if_on_shelf: if_on_shelf.map(Into::into),
-        ..count_row(item_number, location.as_deref(), on_hand, is_shelf, without_committed)
+    let row = |count: &Count| {
+        let &Count { item_number, on_hand: units, is_shelf, without_committed, condition, starts_tracking, .. } = count;
+        let location = count.location.as_deref();
+        CountRequest { item_number, location, units, is_shelf, without_committed, condition, starts_tracking }.row()
     };
     let body = StockBatch {
+        overwrite: None,
         accept_shortage: batch.options.accept_shortage.then_some(true),
         counts: batch.counts.iter().map(row).collect(),
         end_holds: batch.options.end_holds.then_some(true),

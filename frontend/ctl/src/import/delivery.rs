@@ -6,11 +6,11 @@ use import_plan::{delivery_requests, words};
 use item_files::Plan;
 use serde::Serialize;
 
-use super::source::Source;
+use super::{refusals, source::Source};
 use crate::{
     commands::warehouse,
     failure::Failure,
-    http::{Store, StoreRequest},
+    http::{RequestError, Store, StoreRequest},
     output::{self, Output},
     warnings,
 };
@@ -54,7 +54,11 @@ impl Delivery {
             let answer = store.send(&request).await.map_err(|error| {
                 let done = bar.position();
                 bar.finish_and_clear();
-                store.failed(error, None).and(format_args!(
+                let explanation = match &error {
+                    RequestError::Refused { problem, .. } => refusals::explain(problem),
+                    _ => None,
+                };
+                explanation.map_or_else(|| store.failed(error, None), Failure::refused).and(format_args!(
                     "; {done} of {rows} rows are in: run the same command again to continue; no row is added twice"
                 ))
             })?;

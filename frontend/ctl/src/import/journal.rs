@@ -1,9 +1,12 @@
-//! Reads what an import needs from the store's journal: past deliveries, and the items' earlier prices.
+//! Reads what an import needs from the store's journal: past deliveries, the items' earlier prices, and the shelves that
+//! have moved since a count sheet was made.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 
+use catalog_model::v2::Cursor;
 use http_api::json::JournalPage;
-use import_plan::PastDeliveries;
+use import_plan::{MoveReader, PastDeliveries};
+use item_files::ShelfMoves;
 
 use super::{rows::Rows, source::Source};
 use crate::{
@@ -30,6 +33,28 @@ pub async fn deliveries(store: &Store, min_revision: u64) -> Result<PastDeliveri
             return Ok(past);
         }
         after = Some(page.next);
+    }
+}
+
+/// Returns the cursor of the journal's newest entry, and the revision at which it was read.
+pub async fn newest_entry(store: &Store) -> Result<(Cursor, u64), Failure> {
+    let page: JournalPage = store.read(StoreRequest::get("/v1/journal?order=newest&limit=1&read=linearizable")).await?;
+    let cursor = page.entries.first().map_or(Ok(Cursor::START), |entry| entry.cursor.parse());
+    Ok((cursor.map_err(Failure::unavailable)?, page.revision))
+}
+
+/// Reads which shelves have moved since the `revisions` of a count sheet.
+pub async fn moves(store: &Store, revisions: BTreeSet<Cursor>) -> Result<ShelfMoves, Failure> {
+    let Some((mut reader, oldest)) = MoveReader::since(revisions) else { return Ok(ShelfMoves::default()) };
+    let mut after = oldest.to_string();
+    loop {
+        let request = StoreRequest::get(format!("/v1/journal?limit=1000&read=linearizable&after={after}"));
+        let page = store.read_unless::<JournalPage>(request, |problem| problem.code == "cursor-gone").await?;
+        let Some(page) = page else { return Ok(ShelfMoves::default()) };
+        if !reader.add(&page.entries, page.more) {
+            return Ok(reader.finish());
+        }
+        after = page.next;
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use http_api::json::{ItemPage, Location, LocationList, PreviewRow, Shop};
 use import_plan::{Choices, Comparison, Inquiry, Keys, PastDeliveries, shown_rows, words};
-use item_files::{Entries, Entry, Faults, Options, Outline, Plan, Pricing, RawSheet, Rows, Sheet, StoredItem, WARNING};
+use item_files::{Entries, Entry, Faults, Options, Outline, Plan, Pricing, RawSheet, Rows, Sheet, StoredItem};
 use money::Currency;
 use serde::de::DeserializeOwned;
 
@@ -97,11 +97,12 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
         };
         let items = file.compare(store, args, revision).await?;
         let new_locations = file.new_locations.clone();
+        let checked_until = file.entries.moves.present;
         let (plan, _) = file.plan(source, args, &inquiry.choices, &items)?;
         if inquiry.questions.is_empty() {
             source.list_skipped(&plan.bad_rows)?;
         }
-        Ok(Some(Planned::new(plan, shape, new_locations, args, revision)))
+        Ok(Some(Planned::new(plan, shape, new_locations, args, revision, checked_until)))
     })
     .await
 }
@@ -121,8 +122,8 @@ pub async fn prepare_delivery(store: &Store, source: &Source, args: &Import) -> 
     .await
 }
 
-/// Whether a streamable file needs a plan anyway: because an extra column may name locations, or to ask the user about
-/// unshipped units or reverted prices. A script only gets warnings about the last two.
+/// Whether a streamable file needs a plan anyway: because an extra column may name locations, or to ask about unshipped
+/// units or reverted prices. A script only gets a warning about the prices.
 async fn must_compare(store: &Store, source: &Source, args: &Import) -> Result<bool, Failure> {
     if args.existing == Some(Existing::Update)
         && args.choices().asks
@@ -138,14 +139,7 @@ async fn must_compare(store: &Store, source: &Source, args: &Import) -> Result<b
         return Ok(true);
     }
     let shop: Option<Shop> = if args.stock == Some(Stock::Set) { read_setting(store, SHOP).await? } else { None };
-    let Some(shop) = shop.filter(|shop| shop.shipments.is_some()) else { return Ok(false) };
-    let asks = shop.strict_stock.is_some() || args.choices().asks;
-    if !asks {
-        source.tell(&[format!(
-            "{WARNING}if the quantities include units that are sold and not shipped, add --count on-shelf"
-        )]);
-    }
-    Ok(asks)
+    Ok(shop.is_some_and(|shop| shop.shipments.is_some()))
 }
 
 async fn locations(store: &Store) -> Result<Vec<Location>, Failure> {
@@ -234,8 +228,7 @@ impl File {
         let raw = open(source, choices)?;
         let known: Vec<_> = locations(store).await?.iter().map(Into::into).collect();
         let sheet = reading(|| raw.recognise(&choices.reading, &known, outline))?;
-        let is_strict = read_setting::<Shop>(store, SHOP).await?.is_some_and(|shop| shop.strict_stock.is_some());
-        let comparison = Comparison::of(&sheet, is_strict);
+        let comparison = Comparison::of(&sheet);
         let currency =
             if sheet.has_prices() || sheet.has_currency() || args.preview { currency(store).await? } else { None };
         let mut entries = entries(source, sheet, Pricing::Store(currency))?;
@@ -265,6 +258,7 @@ impl File {
         } else if args.existing == Some(Existing::Update) && self.entries.is_export_without_state() {
             self.entries.former_prices = journal::former_prices(store, revision).await?;
         }
+        self.entries.moves = journal::moves(store, self.entries.revisions()).await?;
         Ok(items)
     }
 

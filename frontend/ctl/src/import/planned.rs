@@ -3,12 +3,13 @@
 //! A plan depends on the store's contents, which the import itself changes. So an interrupted import resumes with the
 //! saved plan, because the progress file refers to that plan's batches and counts.
 
-use std::{fs, io, path::PathBuf};
+use std::{collections::BTreeSet, fs, io, path::PathBuf};
 
+use catalog_model::v2::{Cursor, MAIN};
 use cluster_config::layout::edit;
 use http_api::json::{ImportRow, Imported, Location};
 use import_plan::{Shape, row_of};
-use item_files::{Places, Plan, Step};
+use item_files::{Places, Plan, ShelfMoves, Step};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -36,9 +37,15 @@ pub struct Planned {
     /// The location of each entry in `counts`. Empty in a plan saved by release 1.0.0.
     #[serde(default)]
     count_locations: Vec<Option<String>>,
-    /// For each entry in `counts`, the units that the count sheet expects on the shelf, sent as `if_on_shelf`.
+    /// For each entry in `counts`, the figure that the store had when the file was compared with it.
     #[serde(default)]
     count_guards: Vec<Option<u64>>,
+    /// The numbers of the items whose counts turn tracking on.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    newly_tracked: BTreeSet<u64>,
+    /// For a count sheet with a revision: the journal entry up to which its rows were found to be current.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checked_until: Option<Cursor>,
     /// The locations to add to the store before any row is sent.
     #[serde(default)]
     pub new_locations: Vec<Location>,
@@ -60,8 +67,16 @@ pub struct Planned {
 
 impl Planned {
     /// Converts a plan into its sendable form. `revision` is the store's revision when the file was compared with it.
-    pub fn new(plan: Plan<'_>, shape: Shape, new_locations: Vec<Location>, args: &Import, revision: u64) -> Self {
-        let rows = |steps: Vec<Step<'_>>| steps.into_iter().map(|step| (step.line, row_of(&step))).collect();
+    pub fn new(
+        plan: Plan<'_>,
+        shape: Shape,
+        new_locations: Vec<Location>,
+        args: &Import,
+        revision: u64,
+        checked_until: Option<Cursor>,
+    ) -> Self {
+        let tracking = plan.counts.iter().filter(|count| count.starts_tracking);
+        let rows = |steps: Vec<Step<'_>>| steps.into_iter().map(|step| (step.line, row_of(&step, shape))).collect();
         Self {
             shape,
             changed_prices: Some(plan.changed_prices()),
@@ -69,7 +84,9 @@ impl Planned {
             command: args.repetition(),
             options: options_text(args),
             new_locations,
-            count_guards: plan.counts.iter().map(|count| count.if_on_shelf).collect(),
+            count_guards: plan.counts.iter().map(|count| Some(count.condition)).collect(),
+            newly_tracked: tracking.map(|count| count.before.item_number).collect(),
+            checked_until,
             count_locations: plan.counts.iter().map(|count| count.location.as_deref().map(Into::into)).collect(),
             revision,
             counts: plan.counts.iter().map(|count| [count.line, count.before.item_number, count.on_hand]).collect(),
@@ -120,16 +137,23 @@ impl Planned {
         })
     }
 
-    /// Returns the stock counts that the import has to send.
-    pub fn wanted(&self) -> impl Iterator<Item = WantedCount> {
-        self.counts.iter().enumerate().map(|(at, &[line, item_number, on_hand])| WantedCount {
-            line,
-            item_number,
-            on_hand,
-            location: self.count_locations.get(at).cloned().flatten(),
-            if_on_shelf: self.count_guards.get(at).copied().flatten(),
-            is_shelf: self.shape.is_shelf,
-            without_committed: self.shape.without_committed,
+    /// Returns the stock counts that the import has to send. `moves` are those since `checked_until`.
+    pub fn wanted(&self, moves: ShelfMoves) -> impl Iterator<Item = WantedCount> {
+        self.counts.iter().enumerate().map(move |(at, &[line, item_number, on_hand])| {
+            let location = self.count_locations.get(at).cloned().flatten();
+            let has_moved = |since| moves.has_moved(item_number, location.as_deref().unwrap_or(MAIN), since);
+            let is_outdated = self.checked_until.is_some_and(|since| has_moved(since) != Some(false));
+            WantedCount {
+                line,
+                item_number,
+                on_hand,
+                location,
+                condition: self.count_guards.get(at).copied().flatten(),
+                is_outdated,
+                starts_tracking: self.newly_tracked.contains(&item_number),
+                is_shelf: self.shape.is_shelf,
+                without_committed: self.shape.without_committed,
+            }
         })
     }
 

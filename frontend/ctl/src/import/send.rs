@@ -19,7 +19,7 @@ use http_api::json::{ImportBatch, Imported, Item};
 use serde::Deserialize;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::batches::Batch;
+use super::{batches::Batch, refusals};
 use crate::{
     advice,
     http::{RequestError, Store, StoreRequest},
@@ -46,6 +46,8 @@ pub enum NotDone {
 pub struct Refused {
     /// The reason, in one sentence.
     pub why: String,
+    /// Whether `why` also says what to change.
+    pub has_remedy: bool,
     /// The line numbers of the first refused rows, each with what is wrong.
     pub lines: Vec<(u64, String)>,
     pub count: u64,
@@ -129,7 +131,13 @@ async fn refused(store: &Store, batch: &Batch, problem: &Problem, doubt: bool) -
             }
             let why = "an earlier run sent these rows and got no response, and the items with their numbers are not as in the file";
             let count = different.len() as u64;
-            Err(NotDone::Refused(Refused { why: why.to_owned(), lines: different, count, withdrawn: BTreeSet::new() }))
+            Err(NotDone::Refused(Refused {
+                why: why.to_owned(),
+                has_remedy: false,
+                lines: different,
+                count,
+                withdrawn: BTreeSet::new(),
+            }))
         }
         _ => Err(NotDone::Refused(refusal)),
     }
@@ -151,11 +159,13 @@ fn refusal(batch: &Batch, problem: &Problem) -> Refused {
         };
         Some((*batch.lines.get(row.index)?, why))
     };
+    let explanation = refusals::explain(problem);
     let why = match problem.code.as_str() {
         "number-taken" => format!("{count} rows have numbers that are taken, so nothing of their part was added"),
-        _ => advice::of(problem),
+        _ => explanation.clone().unwrap_or_else(|| advice::of(problem)),
     };
-    Refused { why, lines: wrong.items.into_iter().filter_map(line).chain(single).collect(), count, withdrawn }
+    let lines = wrong.items.into_iter().filter_map(line).chain(single).collect();
+    Refused { why, has_remedy: explanation.is_some(), lines, count, withdrawn }
 }
 
 /// Returns the line numbers of the batch's rows whose items are withdrawn, or have a different title or topic in the

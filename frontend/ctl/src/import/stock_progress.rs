@@ -1,10 +1,10 @@
 //! The part of an import's progress file that tracks `--stock set`.
 
-use std::{fmt, time::SystemTime};
+use std::{collections::BTreeSet, fmt, time::SystemTime};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{cli::CountOptions, output::many};
+use crate::{cli::CountOptions, failure::Failure, output::many};
 
 /// How far an import with `--stock set` has got in setting stock.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,6 +24,9 @@ pub struct StockProgress {
     /// The numbers of the items that somebody else changed while the import was interrupted. It is unknown whether
     /// their stock was set.
     pub unsure: Vec<u64>,
+    /// The numbers of the items that were not counted, because their stock changed during the import.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub moved: BTreeSet<u64>,
 }
 
 /// A change of one item's stock, as old progress files have it.
@@ -53,11 +56,21 @@ pub(super) struct Count {
     pub is_shelf: bool,
     #[serde(default)]
     pub without_committed: bool,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub if_on_shelf: Option<u64>,
+    /// The figure that the store must still have. Progress files of earlier releases have one only for count sheets.
+    #[serde(default, rename = "if_on_shelf", skip_serializing_if = "Option::is_none")]
+    pub condition: Option<u64>,
+    #[serde(default)]
+    pub starts_tracking: bool,
     pub on_hand: u64,
     /// The item's stock as it was read before the count.
     pub before: ItemStock,
+}
+
+impl Count {
+    /// Whether both count the same item at the same location.
+    pub fn has_shelf_of(&self, other: &Self) -> bool {
+        self.item_number == other.item_number && self.location == other.location
+    }
 }
 
 /// The stock of an item in the store.
@@ -80,6 +93,20 @@ impl fmt::Display for StockProgress {
 }
 
 impl StockProgress {
+    /// Fails with the numbers of the items whose stock a finished import has left alone.
+    pub fn check_complete(&self) -> Result<(), Failure> {
+        let items = Vec::from_iter(self.unsure.iter().chain(&self.moved).map(u64::to_string)).join(", ");
+        let next = format!("so it was left alone; count these items, and use catalogctl set-stock: {items}");
+        if !self.unsure.is_empty() {
+            let what = "it is unknown whether the stock of some items was set before the interruption";
+            Err(Failure::unknown(format_args!("{what}, {next}")))
+        } else if !self.moved.is_empty() {
+            Err(Failure::refused(format_args!("the stock of some items changed during the import, {next}")))
+        } else {
+            Ok(())
+        }
+    }
+
     /// Whether the import has started to set stock, or may have.
     pub fn is_begun(&self) -> bool {
         self.rows > 0 || self.pending.is_some()

@@ -1,5 +1,8 @@
 //! Imports that are refused, interrupted and repeated, and imports whose answers are lost.
 
+mod guesses;
+mod sheets;
+
 use std::{
     path::{Path, PathBuf},
     process::Stdio,
