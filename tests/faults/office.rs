@@ -68,9 +68,12 @@ async fn the_warehouse_survives_restarts() {
     trial.cluster.start_all().await.expect("all replicas start again");
     wait_until(&trial, "400 steps", |seen| steps(seen) >= 400 && seen.chores.len().min(seen.trades.len()) >= 300).await;
     trial.faults_ended().await;
-    let (_, _, report) = trial.judge().await.expect("a cluster at rest can be read");
+    let (cluster, history, report) = trial.judge().await.expect("a cluster at rest can be read");
     let violations: Vec<String> = report.violations.iter().map(ToString::to_string).collect();
     assert!(violations.is_empty(), "promises were broken:\n{}", violations.join("\n"));
+    let questions = &history.office.questions;
+    cluster.say(&format!("careless clients were asked: {questions:?}"));
+    assert!(questions.contains_key("condition-needed") && questions.len() > 1, "{questions:?}");
     for check in [
         "never_negative",
         "location_sums",

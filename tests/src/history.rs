@@ -189,6 +189,8 @@ pub struct History {
     /// The writes of the clients that use SKUs.
     pub sku_writes: Vec<skus::SkuWrite>,
     pub sku_reads: Vec<skus::SkuRead>,
+    /// What the clients can have met of the previous release. It is set once, at the end of a trial.
+    pub mix: crate::release::Mix,
     /// What the back office saw. It is set once, at the end of a trial.
     pub office: reports::OfficeHistory,
 }

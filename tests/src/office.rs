@@ -10,10 +10,12 @@ use crate::{
     TestCluster,
     checks::{self, Findings, finding},
     history::reports::{OfficeHistory, STORED},
+    release::Mix,
 };
 
 mod audit;
 mod caller;
+mod careless;
 mod cashier;
 mod clerk;
 mod consumer;
@@ -41,8 +43,8 @@ pub struct Office {
 
 impl Office {
     /// Starts the clients. Up to `erasures` customers are erased, and times count from `began`.
-    pub fn start(layout: &Layout, seed: u64, erasures: u32, began: Instant) -> Self {
-        let mut caller = Caller::new(Arc::new(Shared::new(layout, began)), seed);
+    pub fn start(layout: &Layout, mix: Mix, seed: u64, erasures: u32, began: Instant) -> Self {
+        let mut caller = Caller::new(Arc::new(Shared::new(layout, mix, began)), seed);
         let mut tasks = JoinSet::new();
         tasks.spawn(consumer::run(caller.fork()));
         tasks.spawn(eraser::run(caller.fork(), erasures));

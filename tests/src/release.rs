@@ -10,7 +10,7 @@ use catalog_model::{
 };
 use tokio::time::{Duration, Instant};
 
-use crate::{cluster::TestCluster, eventually::try_eventually, watcher::direct_client};
+use crate::{Client, Request, TIMEOUT, cluster::TestCluster, eventually::try_eventually, watcher::direct_client};
 
 /// The environment variable with the newest level that a program is to know.
 const NEWEST_LEVEL: &str = "CATALOG_TEST_NEWEST_LEVEL";
@@ -21,6 +21,18 @@ pub const NEWEST: u8 = 12;
 pub const FORMAT: u32 = 13;
 /// How long an upgrade may take to finish once all replicas run this release.
 const FINISHED_WITHIN: Duration = Duration::from_secs(10);
+
+/// What clients can meet of the previous release during a run.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Mix {
+    /// Nothing, so every request that could mean two things is refused.
+    #[default]
+    Unmixed,
+    /// Its level, at which the store guesses what such a request means.
+    EarlierLevel,
+    /// Also its front ends, which know neither the newest fields nor the refusals that ask for them.
+    EarlierPrograms,
+}
 
 /// The folder with the real programs of the previous release, which is the newest one in the changelog.
 pub fn released_binaries() -> Option<PathBuf> {
@@ -52,6 +64,24 @@ fn binaries_in(variable: &str) -> Option<PathBuf> {
 }
 
 impl TestCluster {
+    /// Finds out what the cluster has of the previous release. Its first replica and front end must be up.
+    pub async fn mix(&self) -> anyhow::Result<Mix> {
+        let client = Client::new();
+        let mix = try_eventually("the level and the API are known", TIMEOUT, || async {
+            let api = client.try_send(Request::get(self.front() + "/openapi.json")).await?;
+            let status = client.try_send(Request::get(self.url("catalog-1") + "/v1/status")).await?;
+            ensure!(api.status == 200 && status.status == 200, "{}, {}", api.status, status.status);
+            Ok(if !api.text().contains("\"without_withdrawn\"") {
+                Mix::EarlierPrograms
+            } else if status.json()["level"] == NEWEST {
+                Mix::Unmixed
+            } else {
+                Mix::EarlierLevel
+            })
+        });
+        mix.await.context("the cluster serves")
+    }
+
     /// Has `node` run the previous release, or this one, from its next start on.
     pub fn set_earlier(&self, node: &str, earlier: bool) {
         self.override_start(node, |start| {

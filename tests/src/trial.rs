@@ -21,6 +21,7 @@ use crate::{
     },
     observe,
     office::Office,
+    release::Mix,
     watcher::Watchers,
     workload::{Plan, Workload, selling::Selling},
 };
@@ -44,6 +45,7 @@ pub struct Trial {
     /// The machines that `serves_during` leaves out.
     pub excused: Vec<u64>,
     pub(crate) load: Workload,
+    mix: Mix,
     watchers: Watchers,
     before: BTreeMap<Item, (i64, u64)>,
     unserved: Vec<String>,
@@ -116,10 +118,12 @@ impl Trial {
         let (held, items): (Vec<Item>, _) = before.keys().partition(|item| is_held(**item));
         let mut topics = observe::topics(&Client::new(), &cluster.front()).await?;
         topics.retain(|(_, of)| !of.iter().any(|item| is_held(*item)));
+        let mix = if selling.is_some() { cluster.mix().await? } else { Mix::Unmixed };
         let plan = Plan {
             fronts: listens(&layout.frontends),
             orders: listens(&layout.orders),
             fronts_may_end,
+            mix,
             seed,
             clients,
             items,
@@ -130,6 +134,7 @@ impl Trial {
         let watchers = Watchers::start(layout, seed, load.began());
         Ok(Self {
             load,
+            mix,
             watchers,
             before,
             unserved: Vec::new(),
@@ -143,7 +148,7 @@ impl Trial {
     /// Adds a consumer of the journal, limited sales, kits, and up to `erasures` erasures. The trial must have
     /// customers who hold.
     pub fn start_office(&mut self, seed: u64, erasures: u32) {
-        self.office = Some(Office::start(&self.cluster.cluster.layout, seed, erasures, self.load.began()));
+        self.office = Some(Office::start(&self.cluster.cluster.layout, self.mix, seed, erasures, self.load.began()));
     }
 
     /// Time since the start of the load.
@@ -215,6 +220,7 @@ impl Trial {
         history.merge(self.watchers.finish(last.max().unwrap_or(0)).await);
         history.unserved.extend(self.unserved);
         history.excused = self.excused;
+        history.mix = self.mix;
         history.selling.clocks = self.clocks;
         let mut report = judge(&self.cluster, &self.before, &history, worked).await?;
         if let Some(office) = self.office {

@@ -22,7 +22,10 @@ use tokio::{
 };
 use uuid::Uuid;
 
-use crate::history::{History, Item, Operation, Outcome, Write};
+use crate::{
+    history::{History, Item, Operation, Outcome, Write},
+    release::Mix,
+};
 
 pub mod buyer;
 pub mod catch_up;
@@ -58,6 +61,7 @@ pub struct Plan {
     pub orders: Vec<String>,
     /// Whether front ends may be killed. A broken connection is then expected.
     pub fronts_may_end: bool,
+    pub mix: Mix,
     /// Seed of all random choices.
     pub seed: u64,
     /// Number of clients. Each has one request at a time.
@@ -108,7 +112,7 @@ impl Workload {
             })
             .collect();
         if let Some((items, selling)) = &plan.selling {
-            clients.extend(selling.start(plan.seed, items, began, &enough, |front| plan.buyer(front, began)));
+            clients.extend(selling.start(plan.seed, plan.mix, items, began, &enough, |front| plan.buyer(front, began)));
         }
         Self { plan, began, enough, clients, extra: History::default() }
     }

@@ -126,6 +126,7 @@ async fn run(layout: &Layout, plan: &faults::Plan, shared: &Arc<Mutex<SharedStat
         fronts: addresses(&layout.frontends),
         orders: addresses(&layout.orders),
         fronts_may_end: plan.fronts_may_end(),
+        mix: tests::release::Mix::Unmixed,
         seed: plan.seed,
         clients: plan.clients.min(CLIENTS_AT_MOST),
         topics: trial::topics(items.iter().copied()),

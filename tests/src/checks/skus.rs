@@ -1,4 +1,5 @@
 //! SKUs stay unique, an order by SKU counts once and for the item that had the SKU, and untracked stock stays as it is.
+//! An item that has lost units unrecorded is tracked again only with a count.
 //!
 //! The writes are replayed on a model by revision, and every outcome and read must fit it. Clients do not learn the
 //! order within a revision, so all orders are tried: each of the few clients has one write there at most.
@@ -6,20 +7,26 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{CheckResult, Violation, broken};
-use crate::history::{
-    History, Item, Revision,
-    selling::Sale,
-    skus::{SkuCommand, SkuOutcome, SkuRead, SkuWrite, VARIANTS, Variant},
+use crate::{
+    history::{
+        History, Item, Revision,
+        selling::Sale,
+        skus::{SkuCommand, SkuOutcome, SkuRead, SkuWrite, VARIANTS, Variant},
+    },
+    release::Mix,
 };
 
 /// The name of this property.
 pub const NAME: &str = "skus";
+const COUNT_NEEDED: &str = "count-needed";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct State {
     items: BTreeMap<Item, Variant>,
     /// What was committed while its item was not tracked. It leaves the quantity when tracking starts.
     owed: BTreeMap<Item, u64>,
+    /// The untracked items of which units were sold without a record.
+    unfollowed: BTreeSet<Item>,
 }
 
 /// Checks this property, given the ledger's orders of these items. Returns the number of writes and reads checked.
@@ -39,7 +46,7 @@ pub fn check(history: &History, ledger: &[Sale]) -> Result<u64, Violation> {
     history.sku_reads.iter().for_each(|read| revisions.entry(read.revision).or_default().1.push(read));
     let mut possible = BTreeSet::from([State::default()]);
     for (revision, (writes, reads)) in revisions {
-        let after = possible.iter().flat_map(|state| successors(state, &writes));
+        let after = possible.iter().flat_map(|state| successors(state, &writes, history.mix));
         let after: BTreeSet<_> = after.filter(|state| reads.iter().all(|read| shows(read, state))).collect();
         if after.is_empty() {
             return broken(NAME, format_args!("at {revision}, {writes:?} and {reads:?} cannot follow {possible:?}"));
@@ -70,24 +77,27 @@ fn shows(read: &SkuRead, state: &State) -> bool {
 }
 
 /// The states after `writes`, in each order that explains their outcomes.
-fn successors(state: &State, writes: &[(SkuCommand, &SkuOutcome)]) -> Vec<State> {
+fn successors(state: &State, writes: &[(SkuCommand, &SkuOutcome)], mix: Mix) -> Vec<State> {
     if writes.is_empty() {
         return vec![state.clone()];
     }
     let starting_with = |first| {
         let (mut state, mut rest) = (state.clone(), writes.to_vec());
         let (command, outcome) = rest.remove(first);
-        let commits = matches!(outcome, SkuOutcome::Committed(..));
-        let expected = apply(&mut state, command, commits).unwrap_or_else(|code| SkuOutcome::Refused(code.to_owned()));
-        if expected == *outcome { successors(&state, &rest) } else { Vec::new() }
+        let expected = apply(&mut state, command, outcome, mix);
+        let expected = expected.unwrap_or_else(|code| SkuOutcome::Refused(code.to_owned()));
+        if expected == *outcome { successors(&state, &rest, mix) } else { Vec::new() }
     };
     (0..writes.len()).flat_map(starting_with).collect()
 }
 
+/// The model does not know when shipments were turned on or the level rose, so what follows from that is read from the
+/// `seen` outcome.
 fn apply(
-    State { items: state, owed }: &mut State,
+    State { items: state, owed, unfollowed }: &mut State,
     command: SkuCommand,
-    commits: bool,
+    seen: &SkuOutcome,
+    mix: Mix,
 ) -> Result<SkuOutcome, &'static str> {
     const UNKNOWN: &str = "no-such-item";
     match command {
@@ -103,19 +113,35 @@ fn apply(
             state.get_mut(&item).ok_or(UNKNOWN)?.sku = sku;
         }
         SkuCommand::AssignAll(skus) => state.values_mut().zip(skus).for_each(|(item, sku)| item.sku = Some(sku)),
-        SkuCommand::Track(item, on) => {
+        SkuCommand::Track(item, false) => state.get_mut(&item).ok_or(UNKNOWN)?.tracked = Some(false),
+        SkuCommand::Track(item, true) => {
             let variant = state.get_mut(&item).ok_or(UNKNOWN)?;
-            variant.tracked = (!on).then_some(false);
-            if on {
-                variant.quantity = variant.quantity.saturating_sub(owed.remove(&item).unwrap_or(0));
+            let may_ask =
+                variant.tracked.is_some() && matches!(seen, SkuOutcome::Refused(code) if code == COUNT_NEEDED);
+            let must_ask = unfollowed.contains(&item) && mix == Mix::Unmixed;
+            if may_ask || must_ask {
+                return Err(COUNT_NEEDED);
             }
+            variant.tracked = None;
+            variant.quantity = variant.quantity.saturating_sub(owed.remove(&item).unwrap_or(0));
+            unfollowed.remove(&item);
+        }
+        SkuCommand::CountAndTrack(item, units) => {
+            let variant = state.get_mut(&item).ok_or(UNKNOWN)?;
+            variant.tracked = None;
+            variant.quantity = units;
+            owed.remove(&item);
+            unfollowed.remove(&item);
         }
         SkuCommand::Order(sku, units) => {
+            let commits = matches!(seen, SkuOutcome::Committed(..));
             let item = state.values_mut().find(|item| item.sku == Some(sku)).ok_or(UNKNOWN)?;
             if item.tracked.is_none() {
                 item.quantity = item.quantity.checked_sub(units).ok_or("out-of-stock")?;
             } else if commits {
                 *owed.entry(item.item_number).or_default() += units;
+            } else {
+                unfollowed.insert(item.item_number);
             }
             let sold = if commits { SkuOutcome::Committed } else { SkuOutcome::Sold };
             return Ok(sold(item.item_number, sku));
@@ -194,6 +220,26 @@ mod tests {
         assert!(check(&history, &ledger).is_err());
         history.sku_reads[0].items[0].quantity = 0;
         assert_eq!(check(&history, &ledger), Ok(10));
+    }
+
+    #[test]
+    fn rejects_tracking_that_starts_without_a_count_after_unrecorded_sales() {
+        let verdict = |mix, command, outcome, quantity, tracked| {
+            let (mut history, ledger) = correct();
+            history.mix = mix;
+            history.sku_writes.push(SkuWrite { key: Uuid::max(), command, decision: Some((7, outcome)) });
+            history.sku_reads[0].items[0].quantity = quantity;
+            history.sku_reads[0].items[0].tracked = tracked;
+            check(&history, &ledger).is_ok()
+        };
+        let refusal = || Refused(COUNT_NEEDED.to_owned());
+        assert!(!verdict(Mix::Unmixed, Track(203, true), Changed, 3, None));
+        assert!(verdict(Mix::EarlierLevel, Track(203, true), Changed, 3, None));
+        assert!(verdict(Mix::Unmixed, Track(203, true), refusal(), 3, Some(false)));
+        assert!(!verdict(Mix::Unmixed, Track(203, true), refusal(), 3, None), "a refusal changes nothing");
+        assert!(!verdict(Mix::Unmixed, Track(202, true), refusal(), 3, Some(false)), "that item is tracked");
+        assert!(verdict(Mix::Unmixed, CountAndTrack(203, 8), Changed, 8, None));
+        assert!(!verdict(Mix::Unmixed, CountAndTrack(203, 8), Changed, 3, None));
     }
 
     #[test]

@@ -108,6 +108,8 @@ pub struct OfficeHistory {
     pub trades: Vec<Chore>,
     pub market: Market,
     pub kits: KitShop,
+    /// How often each refusal has asked a careless client for what it had left out.
+    pub questions: BTreeMap<&'static str, u64>,
     /// If another system was connected.
     pub integration: Option<Integration>,
 }

@@ -33,7 +33,7 @@ pub struct Priced {
     pub cost: u64,
 }
 
-/// A stock count: sets the units on hand, which include the held ones.
+/// A stock count: sets the units on hand, which include the held ones but not the sold ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Count {
     pub item: Item,
@@ -41,6 +41,8 @@ pub struct Count {
     pub on_hand: u64,
     /// The count is refused unless the store has this many on hand.
     pub if_on_hand: Option<u64>,
+    /// Whether it says that it needs no condition. A count with neither is refused.
+    pub overwrite: bool,
     /// Whether holds end if more is held than was counted.
     pub end_holds: bool,
 }

@@ -20,7 +20,10 @@ pub enum SkuCommand {
     Assign(Item, Option<char>),
     /// Sets the SKUs of all items in one batch.
     AssignAll([char; 3]),
+    /// Switches tracking without a count.
     Track(Item, bool),
+    /// Counts the unsold units, and turns tracking on.
+    CountAndTrack(Item, u64),
     Order(char, u64),
 }
 

@@ -22,6 +22,7 @@ use crate::{
         Item, Revision,
         reports::{OfficeHistory, PLENTIFUL},
     },
+    release::Mix,
 };
 
 /// The pause between two attempts or two polls, in milliseconds.
@@ -31,6 +32,7 @@ pub(super) const POLL_MS: Range<u64> = 80..240;
 #[derive(Debug)]
 pub(super) struct Shared {
     pub http: Client,
+    pub mix: Mix,
     pub began: Instant,
     /// The front ends, and then the order servers.
     servers: Vec<String>,
@@ -40,10 +42,10 @@ pub(super) struct Shared {
 }
 
 impl Shared {
-    pub fn new(layout: &Layout, began: Instant) -> Self {
+    pub fn new(layout: &Layout, mix: Mix, began: Instant) -> Self {
         let servers = layout.frontends.iter().chain(&layout.orders).map(|node| node.listen.clone()).collect();
         let (fronts, stop) = (layout.frontends.len(), CancellationToken::new());
-        Self { http: Client::new(), began, servers, fronts, stop, history: Mutex::default() }
+        Self { http: Client::new(), mix, began, servers, fronts, stop, history: Mutex::default() }
     }
 }
 
@@ -71,9 +73,13 @@ impl Reply {
         self.body["type"].as_str().and_then(|path| path.strip_prefix("/problems/")) == Some(code)
     }
 
+    pub fn is_success(&self) -> bool {
+        self.status < 300
+    }
+
     /// Fails unless it is a success.
     pub fn success(self) -> anyhow::Result<Self> {
-        ensure!(self.status < 300, "{} was answered {}: {}", self.request, self.status, self.body);
+        ensure!(self.is_success(), "{} was answered {}: {}", self.request, self.status, self.body);
         Ok(self)
     }
 

@@ -165,9 +165,10 @@ async fn take_back(caller: &mut Caller, receipt: &mut Receipt, line: usize) -> a
     Ok(())
 }
 
-/// Returns the order, if it was placed.
+/// The customer brings back all that is left. Returns the order, if it was placed.
 async fn cancel(caller: &mut Caller, id: Uuid) -> anyhow::Result<Option<Placed>> {
-    let reply = post(caller, Uuid::new_v4(), &format!("/v1/orders/{id}/cancel"), &Value::Null).await?.success()?;
+    let body = json!({"restock_shipped": true});
+    let reply = post(caller, Uuid::new_v4(), &format!("/v1/orders/{id}/cancel"), &body).await?.success()?;
     Option::deserialize(&reply.body["order"]).with_context(|| format!("{reply:?}"))
 }
 

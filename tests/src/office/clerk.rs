@@ -1,6 +1,6 @@
 //! A clerk of the warehouse: sells, ships, takes back, moves and counts two items in four locations.
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use rand::{
     Rng,
     seq::{IndexedRandom, SliceRandom},
@@ -10,9 +10,12 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::caller::{Caller, Reply};
-use crate::history::{
-    Item,
-    warehouse::{LineEvent, Place, Shortage, Step},
+use crate::{
+    history::{
+        Item,
+        warehouse::{LineEvent, Place, Shortage, Step, Stocks},
+    },
+    release::Mix,
 };
 
 const LOCATIONS: [(&str, &str); 4] =
@@ -27,6 +30,8 @@ struct Clerk {
     /// The last responses about them.
     orders: Vec<Value>,
     hold: Option<Uuid>,
+    /// The stock after the last step.
+    stocks: Stocks,
     step: Step,
 }
 
@@ -40,7 +45,8 @@ pub(super) async fn run(mut caller: Caller, items: [Item; 2]) -> anyhow::Result<
     for (code, sells) in LOCATIONS {
         caller.write(Method::PUT, &format!("/v1/locations/{code}"), &json!({"sells": sells})).await?.success()?;
     }
-    let mut clerk = Clerk { caller, items, orders: Vec::new(), hold: None, step: Step::default() };
+    let mut clerk =
+        Clerk { caller, items, orders: Vec::new(), hold: None, stocks: Stocks::new(), step: Step::default() };
     for item in items {
         clerk.caller.add_item(item, FIRST_STOCK, None).await?;
         clerk.step.carried.push(((item, "main".to_owned()), FIRST_STOCK.cast_signed()));
@@ -90,6 +96,7 @@ impl Clerk {
                 self.step.after.insert(placed(item, shelf).0, serde_json::from_value(shelf.clone())?);
             }
         }
+        self.stocks = self.step.after.clone();
         self.caller.history().shifts.entry(self.items[0]).or_default().push(std::mem::take(&mut self.step));
         Ok(())
     }
@@ -103,6 +110,12 @@ impl Clerk {
     fn any_place(&mut self) -> Place {
         let rng = &mut self.caller.rng;
         (self.items[rng.random_range(0..2)], LOCATIONS[rng.random_range(0..LOCATIONS.len())].0.to_owned())
+    }
+
+    /// Whether both locations that always sell have free units of an item.
+    fn is_free_at_both(&self, item: Item) -> bool {
+        let has_free = |code: &str| self.stocks.get(&(item, code.to_owned())).is_some_and(|shelf| shelf.available > 0);
+        has_free("main") && has_free("north")
     }
 
     fn any_order(&mut self) -> Option<(String, Value)> {
@@ -143,7 +156,18 @@ impl Clerk {
         let (path, member, value) =
             if is_hold { ("/v1/holds", "seconds", json!(86_400)) } else { ("/v1/orders", "shipped", json!(is_till)) };
         body[member] = value;
-        let reply = self.send(Method::POST, path, &body).await?;
+        let mut reply = self.send(Method::POST, path, &body).await?;
+        if is_till && !is_hold && body["locations"].is_null() {
+            if reply.is("location-unclear") {
+                self.caller.note_question("location-unclear");
+                candidates = if self.caller.rng.random() { &["main"] } else { &["north"] };
+                body["locations"] = json!(candidates);
+                reply = self.send(Method::POST, path, &body).await?;
+            } else if reply.is_success() && self.caller.shared.mix == Mix::Unmixed {
+                let is_unclear = lines.iter().any(|(item, _)| self.is_free_at_both(*item));
+                ensure!(!is_unclear, "the store has guessed the shelf: {}", self.step.what);
+            }
+        }
         let is_cannot_fill = reply.is("cannot-fill") && body["split"] == false;
         if is_cannot_fill || reply.is("out-of-stock") {
             let candidates = candidates.iter().map(|code| (*code).to_owned()).collect();
@@ -242,7 +266,8 @@ impl Clerk {
 
     async fn count(&mut self) -> anyhow::Result<()> {
         let (place, units) = (self.any_place(), self.caller.rng.random_range(0..=12));
-        let body = json!({"on_shelf": units, "location": place.1});
+        let expected = self.stocks.get(&place).map_or(0, |shelf| shelf.available + shelf.held + shelf.committed);
+        let body = json!({"on_shelf": units, "if_on_shelf": expected, "location": place.1});
         let reply = self.send(Method::PUT, &format!("/v1/items/{}/stock", place.0), &body).await?;
         self.step.counted = reply.unless(&["below-held", "below-committed"])?.map(|_| (place, units));
         Ok(())

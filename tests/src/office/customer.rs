@@ -109,8 +109,12 @@ async fn buy(caller: &mut Caller, id: Uuid) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// The customer keeps no unit, even if the order counts as shipped because it is older than the shop's shipments.
 async fn cancel(caller: &mut Caller, id: Uuid) -> anyhow::Result<()> {
-    caller.write(Method::POST, &format!("/v1/orders/{id}/cancel"), &Value::Null).await?.success()?;
+    caller
+        .write(Method::POST, &format!("/v1/orders/{id}/cancel"), &json!({"restock_shipped": true}))
+        .await?
+        .success()?;
     Ok(())
 }
 

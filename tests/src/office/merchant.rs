@@ -94,7 +94,7 @@ impl Merchant {
         body: &Value,
         refusals: &[&str],
     ) -> anyhow::Result<Option<Reply>> {
-        let reply = self.caller.write(method, path, body).await?;
+        let reply = self.caller.write_carelessly(method, path, body).await?;
         self.books.chore.what.push(format!("{} was answered {}", reply.request, reply.body));
         reply.unless(refusals)
     }
@@ -135,15 +135,17 @@ impl Merchant {
     }
 
     async fn lose_and_count(&mut self, units: i64) -> anyhow::Result<()> {
-        self.carry(SHELF, Spot::Outside, units.min(self.books.on_shelf));
-        let body = json!({"on_shelf": self.books.on_shelf, "accept_shortage": true});
+        let expected = self.books.on_shelf;
+        self.carry(SHELF, Spot::Outside, units.min(expected));
+        let body = json!({"on_shelf": self.books.on_shelf, "if_on_shelf": expected, "accept_shortage": true});
         self.send(Method::PUT, &format!("{}/stock", item()), &body, &[]).await.map(drop)
     }
 
     /// A wrong count that nobody has confirmed must not make a debt.
     async fn miscount(&mut self) -> anyhow::Result<()> {
         if self.books.on_shelf > 0 && self.sold() > self.books.incoming {
-            self.send(Method::PUT, &format!("{}/stock", item()), &json!({"on_shelf": 0}), &["below-committed"]).await?;
+            let body = json!({"on_shelf": 0, "if_on_shelf": self.books.on_shelf});
+            self.send(Method::PUT, &format!("{}/stock", item()), &body, &["below-committed"]).await?;
         }
         Ok(())
     }

@@ -20,6 +20,7 @@ use crate::{
         Item,
         reports::{OfficeHistory, PLENTIFUL},
     },
+    release::Mix,
 };
 
 /// An item whose places have tickets.
@@ -43,7 +44,7 @@ impl RestoreProbe {
 
     /// Fills two waiting lists, and lets the consumer of `history` catch up.
     pub async fn before_backup(cluster: &TestCluster, history: OfficeHistory) -> anyhow::Result<Self> {
-        let mut caller = Caller::new(Arc::new(Shared::new(&cluster.cluster.layout, Instant::now())), 0);
+        let mut caller = Caller::new(Arc::new(Shared::new(&cluster.cluster.layout, Mix::Unmixed, Instant::now())), 0);
         caller.stop_all();
         *caller.history() = history;
         for (item, opens_at) in [(OPEN, None), (SCHEDULED, Some(Timestamp::now() + FAR_AHEAD))] {

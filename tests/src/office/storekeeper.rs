@@ -12,9 +12,12 @@ use super::{
     caller::{Caller, POLL_MS, Reply, line},
     clerk::turn_on_shipments,
 };
-use crate::history::{
-    reports::KEPT,
-    warehouse::{Chore, Spot},
+use crate::{
+    history::{
+        reports::KEPT,
+        warehouse::{Chore, Spot},
+    },
+    release::Mix,
 };
 
 /// Nobody else has units here, so it can stop selling.
@@ -48,7 +51,7 @@ pub(super) async fn run(mut caller: Caller) -> anyhow::Result<()> {
         let shelf = SHELVES[keeper.caller.rng.random_range(0..SHELVES.len())];
         match keeper.caller.rng.random_range(0..12) {
             0 => keeper.switch_cellar().await,
-            1 => keeper.count(shelf).await,
+            1 => keeper.count(shelf, true).await,
             2..=4 if keeper.free(shelf) < 3 => keeper.receive(shelf).await,
             2..=6 if keeper.orders.len() < OPEN_ORDERS => keeper.sell(shelf).await,
             _ => keeper.work_on_order(shelf).await,
@@ -72,7 +75,7 @@ impl Storekeeper {
         body: Value,
         refusals: &[&str],
     ) -> anyhow::Result<Option<Reply>> {
-        let reply = self.caller.write(method, path, &body).await?;
+        let reply = self.caller.write_carelessly(method, path, &body).await?;
         self.chore.what.push(format!("{} was answered {}", reply.request, reply.body));
         reply.unless(refusals)
     }
@@ -129,13 +132,31 @@ impl Storekeeper {
         self.send(Method::PATCH, &item(), json!({"add_quantity": 3, "location": shelf}), &[]).await.map(drop)
     }
 
-    async fn count(&mut self, shelf: &'static str) -> anyhow::Result<()> {
-        let body = if self.caller.rng.random() {
-            json!({"location": shelf, "on_shelf": self.at(Spot::Shelf(shelf))})
+    /// While the item is tracked, the store must already have the figure that is counted.
+    async fn count(&mut self, shelf: &'static str, is_tracked: bool) -> anyhow::Result<()> {
+        let (mut body, condition, units) = if self.caller.rng.random() {
+            let units = self.at(Spot::Shelf(shelf));
+            (json!({"location": shelf, "on_shelf": units}), "if_on_shelf", units)
         } else {
-            json!({"location": shelf, "on_hand": self.free(shelf), "without_committed": true})
+            let units = self.free(shelf);
+            (json!({"location": shelf, "on_hand": units, "without_committed": true}), "if_on_hand", units)
         };
+        if is_tracked {
+            body[condition] = units.into();
+        } else {
+            body["overwrite"] = true.into();
+        }
         self.send(Method::PUT, &format!("{}/stock", item()), body, &[]).await.map(drop)
+    }
+
+    /// The store has followed the units, so it needs no count. At times it gets one of both shelves anyway.
+    async fn track_again(&mut self) -> anyhow::Result<()> {
+        if self.caller.shared.mix != Mix::Unmixed || self.caller.rng.random_ratio(2, 3) {
+            return self.send(Method::PATCH, &item(), json!({"tracked": true}), &[]).await.map(drop);
+        }
+        let row = |shelf| json!({"item_number": KEPT, "location": shelf, "on_shelf": self.at(Spot::Shelf(shelf)), "tracked": true});
+        let body = json!({"counts": SHELVES.map(row), "overwrite": true});
+        self.send(Method::POST, "/v1/stock:batch", body, &[]).await.map(drop)
     }
 
     /// Sells through a hold: for a shipment or at the till. At times the item is not tracked meanwhile.
@@ -160,9 +181,9 @@ impl Storekeeper {
         });
         if is_untracked {
             if self.caller.rng.random() {
-                self.count(shelf).await?;
+                self.count(shelf, false).await?;
             }
-            self.send(Method::PATCH, &item(), json!({"tracked": true}), &[]).await?;
+            self.track_again().await?;
         }
         Ok(())
     }
@@ -202,7 +223,7 @@ impl Storekeeper {
                 }
             }
             (0..=7, ..) if self.at(customer) > 0 => {
-                self.post(id, "returns", json!({"location": shelf, "lines": one}), &[]).await?;
+                self.post(id, "returns", json!({"location": shelf, "lines": one, "unshipped": false}), &[]).await?;
                 self.carry(customer, Spot::Shelf(shelf), 1);
             }
             (7 | 8, Some(_), ..) => {

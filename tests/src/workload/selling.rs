@@ -16,7 +16,10 @@ use tokio::{
 use uuid::Uuid;
 
 use super::{RETRY_PAUSE, buyer::Buyer};
-use crate::history::{History, Item};
+use crate::{
+    history::{History, Item},
+    release::Mix,
+};
 
 mod customer;
 mod request;
@@ -53,6 +56,7 @@ impl Selling {
     pub(super) fn start(
         self,
         seed: u64,
+        mix: Mix,
         items: &[Item],
         began: Instant,
         enough: &Arc<AtomicBool>,
@@ -64,17 +68,17 @@ impl Selling {
             let rng = StdRng::seed_from_u64(seed.wrapping_mul(7_000_003).wrapping_add(at.into()));
             let (items, later) = (items.to_vec(), BTreeMap::new());
             let (limited, enough) = (limited.clone(), enough.clone());
-            let shopper = Shopper { hands, rng, items, seconds: self.seconds, later, limited, enough };
+            let shopper = Shopper { hands, rng, mix, items, seconds: self.seconds, later, limited, enough };
             let pause = Duration::from_secs(1) * self.customers / self.rate;
             tokio::spawn(shopper.work(pause, at == 0))
         };
         let stocktaker = items.last().map(|item| {
             let (client, rng) = (Customer::new(buyer(0), began), StdRng::seed_from_u64(!seed));
-            tokio::spawn(stocktaker::run(client, rng, *item, enough.clone()))
+            tokio::spawn(stocktaker::run(client, rng, mix, *item, enough.clone()))
         });
         let sku_clients = (0..self.sku_clients).map(|at| {
             let rng = StdRng::seed_from_u64(seed.wrapping_mul(9_000_011).wrapping_add(u64::from(at + 1) << 40));
-            tokio::spawn(super::skus::run(buyer(at as usize), rng, enough.clone()))
+            tokio::spawn(super::skus::run(buyer(at as usize), rng, mix, enough.clone()))
         });
         (0..self.customers).map(start).chain(stocktaker).chain(sku_clients).collect()
     }

@@ -21,9 +21,12 @@ use super::{
     SETTLE_TIMEOUT,
     buyer::{Answer, Buyer, is_valid_refusal},
 };
-use crate::history::{
-    History, Revision,
-    skus::{SkuCommand, SkuOutcome, SkuRead, SkuWrite, VARIANTS},
+use crate::{
+    history::{
+        History, Revision,
+        skus::{SkuCommand, SkuOutcome, SkuRead, SkuWrite, VARIANTS},
+    },
+    release::Mix,
 };
 
 /// The pause between two writes, or two attempts at one.
@@ -31,7 +34,7 @@ const INTERVAL: Duration = Duration::from_millis(60);
 const SKUS: [char; 3] = ['A', 'B', 'C'];
 
 /// Runs one client until `stop` is set.
-pub(super) async fn run(mut client: Buyer, mut rng: StdRng, stop: Arc<AtomicBool>) -> History {
+pub(super) async fn run(mut client: Buyer, mut rng: StdRng, mix: Mix, stop: Arc<AtomicBool>) -> History {
     let (mut command, mut orders) = (SkuCommand::Create, Vec::new());
     while !stop.load(Relaxed) {
         let key = Uuid::from_u128(rng.random());
@@ -42,18 +45,22 @@ pub(super) async fn run(mut client: Buyer, mut rng: StdRng, stop: Arc<AtomicBool
             write(&mut client, key, order, &stop).await;
         }
         read(&mut client, SKUS.choose(&mut rng).copied().filter(|_| rng.random_ratio(4, 5))).await;
-        command = choose(&mut rng);
+        command = choose(&mut rng, mix);
         sleep(INTERVAL).await;
     }
     read(&mut client, None).await;
     client.history
 }
 
-fn choose(rng: &mut StdRng) -> SkuCommand {
-    let (mut skus, (item, _)) = (SKUS, VARIANTS[rng.random_range(0..VARIANTS.len())]);
+fn choose(rng: &mut StdRng, mix: Mix) -> SkuCommand {
+    let mut skus = SKUS;
+    let (item, first_stock) = VARIANTS[rng.random_range(0..VARIANTS.len())];
     skus.shuffle(rng);
     match rng.random_range(0..10) {
         0 => SkuCommand::AssignAll(skus),
+        // An earlier front end has no way to start tracking at the newest level, so the other items stay tracked.
+        1 if mix == Mix::EarlierPrograms => SkuCommand::Track(VARIANTS[0].0, false),
+        1 if mix == Mix::Unmixed && rng.random_ratio(1, 3) => SkuCommand::CountAndTrack(item, first_stock),
         1 => SkuCommand::Track(item, rng.random()),
         2..4 => SkuCommand::Assign(item, rng.random_ratio(3, 4).then_some(skus[0])),
         _ => SkuCommand::Order(skus[0], rng.random_range(1..=3)),
@@ -106,6 +113,10 @@ fn request(command: SkuCommand) -> (String, Value) {
         }
         SkuCommand::Assign(item, sku) => (format!("PATCH /v1/items/{item}"), json!({"sku": sku})),
         SkuCommand::Track(item, tracked) => (format!("PATCH /v1/items/{item}"), json!({"tracked": tracked})),
+        SkuCommand::CountAndTrack(item, units) => {
+            let count = json!({"on_hand": units, "without_committed": true, "overwrite": true, "tracked": true});
+            (format!("PUT /v1/items/{item}/stock"), count)
+        }
         SkuCommand::Order(sku, units) => {
             ("POST /v1/orders".to_owned(), json!({"lines": [{"sku": sku, "quantity": units}]}))
         }

@@ -26,6 +26,9 @@ pub(super) fn check(facts: &Facts<'_>) -> Judged {
         let reads: Vec<_> = stock_reads(facts).into_iter().filter(|read| read.item == *item).collect();
         let mut baseline = Baseline { on_hand: facts.end.held.get(item).copied().unwrap_or(0), first: 0, last: 0 };
         for (count, asked) in counts {
+            if count.if_on_hand.is_none() && !count.overwrite && asked.is_decided() {
+                return broken("counts", format_args!("a count without a condition took effect: {asked:?}"));
+            }
             let first = facts.times.reached(asked.start) + 1;
             let last = asked.revision.filter(|_| asked.is_decided()).unwrap_or(Revision::MAX);
             baseline.check_until(first, &movements, &reads)?;
@@ -112,6 +115,11 @@ mod tests {
     }
 
     #[test]
+    fn rejects_a_count_that_has_no_condition_and_does_not_say_so() {
+        rejects("counts", |history, _| count(history, 41).overwrite = false);
+    }
+
+    #[test]
     fn a_sale_in_the_same_entry_may_come_before_or_after_the_count() {
         for (before, left) in [(2, 7), (5, 4)] {
             accepts("counts", |history, end| {
@@ -127,7 +135,7 @@ mod tests {
         rejects("holds_last", |history, _| history.selling.pages[0].ids.retain(|id| *id != key(40)));
         accepts("holds_last", |history, _| {
             history.selling.pages[0].ids.retain(|id| *id != key(40));
-            *count(history, 41) = Count { item: 106, on_hand: 2, if_on_hand: None, end_holds: true };
+            *count(history, 41) = Count { item: 106, on_hand: 2, if_on_hand: None, overwrite: true, end_holds: true };
         });
     }
 }

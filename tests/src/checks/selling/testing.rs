@@ -44,7 +44,9 @@ fn replacements() -> [Asked; 3] {
 
 /// Of 9 units of item 106, 3 are held. 5 are counted, the hold is bought, and then 7 are counted if there are still 2.
 fn counts() -> [Asked; 4] {
-    let count = |on_hand, if_on_hand| Ask::Count(Count { item: 106, on_hand, if_on_hand, end_holds: false });
+    let count = |on_hand, if_on_hand: Option<u64>| {
+        Ask::Count(Count { item: 106, on_hand, if_on_hand, overwrite: if_on_hand.is_none(), end_holds: false })
+    };
     let shown = |at| Shown { revision: revision(at), lines: vec![Priced { item: 106, units: 3, cost: 70 }] };
     let hold = Ask::Hold(vec![Wanted { item: 106, units: 3, max_cost: None }], 2);
     [

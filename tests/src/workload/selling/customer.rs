@@ -211,9 +211,11 @@ fn refusals(asked: &Asked) -> &'static [&'static str] {
         Ask::Return(..) => &["not-bought", "no-such-order"],
         Ask::AddStock(..) => &["below-zero"],
         Ask::Count(count) => match (count.end_holds, count.if_on_hand) {
-            (true, None) => &[],
+            (true, None) if count.overwrite => &[],
+            (true, None) => &["condition-needed"],
             (true, Some(_)) => &["stock-changed"],
-            (false, None) => &["below-held"],
+            (false, None) if count.overwrite => &["below-held"],
+            (false, None) => &["below-held", "condition-needed"],
             (false, Some(_)) => &["stock-changed", "below-held"],
         },
         Ask::Cancel | Ask::SetCost(..) | Ask::SetLimit(..) => &[],

@@ -28,13 +28,16 @@ pub(super) fn request(server: &str, asked: &Asked) -> Vec<u8> {
             let body = format!("{{\"lines\": [{lines}], \"restock\": {restock}}}");
             ("POST", format!("/v1/orders/{id}/returns"), body)
         }
-        Ask::Cancel => ("POST", format!("/v1/orders/{id}/cancel"), String::new()),
+        // These customers bring everything back, and no count has seen it.
+        Ask::Cancel => ("POST", format!("/v1/orders/{id}/cancel"), "{\"restock_shipped\": true}".to_owned()),
         Ask::SetCost(item, cost) => change(item, &format!("\"cost\": {cost}")),
         Ask::AddStock(item, delta) => change(item, &format!("\"add_quantity\": {delta}")),
         Ask::SetLimit(item, limit) => change(item, &format!("\"per_customer\": {limit}")),
-        Ask::Count(Count { item, on_hand, if_on_hand, end_holds }) => {
+        Ask::Count(Count { item, on_hand, if_on_hand, overwrite, end_holds }) => {
             let guard = if_on_hand.map_or_else(String::new, |units| format!(", \"if_on_hand\": {units}"));
-            let (row, options) = (format!("\"on_hand\": {on_hand}{guard}"), format!("\"end_holds\": {end_holds}"));
+            let row = format!("\"on_hand\": {on_hand}, \"without_committed\": true{guard}");
+            let overwrite = if *overwrite { ", \"overwrite\": true" } else { "" };
+            let options = format!("\"end_holds\": {end_holds}{overwrite}");
             // The key selects one of the two forms, so that a retry uses the same.
             if key.as_u128() & 1 == 0 {
                 ("PUT", format!("/v1/items/{item}/stock"), format!("{{{row}, {options}}}"))

@@ -18,9 +18,12 @@ use super::{
     super::{RETRY_PAUSE, SETTLE_TIMEOUT},
     customer::Customer,
 };
-use crate::history::{
-    History, Item,
-    selling::{Ask, Asked, Priced, Reply, Wanted},
+use crate::{
+    history::{
+        History, Item,
+        selling::{Ask, Asked, Priced, Reply, Wanted},
+    },
+    release::Mix,
 };
 
 /// The item that is limited for each customer, and how many units one can have.
@@ -42,7 +45,8 @@ pub(super) enum Plan {
 pub(super) struct Shopper {
     pub hands: [Customer; 3],
     pub rng: StdRng,
-    /// What is held. The first item most.
+    pub mix: Mix,
+    /// What is held. The first item most. The last one is counted.
     pub items: Vec<Item>,
     /// How long a hold lasts.
     pub seconds: u64,
@@ -153,14 +157,17 @@ impl Shopper {
         match &ordered.reply {
             Reply::Order(shown) => {
                 let back = self.some_of(&shown.lines);
+                // An earlier front end cannot tell the store that a count has not seen these units.
+                let is_counted = back.iter().any(|(item, _)| self.items.last() == Some(item));
+                let can_restock = !(is_counted && self.mix == Mix::EarlierPrograms);
                 match self.rng.random_range(0..10) {
                     0..3 => {
-                        let restock = self.rng.random_range(0..4) > 0;
+                        let restock = self.rng.random_range(0..4) > 0 && can_restock;
                         let returned = self.ask(Some(key), None, Ask::Return(back, restock)).await;
                         self.plan(10 * RETRY_PAUSE, Plan::Repeat, returned);
                     }
                     3 => {
-                        let back = Ask::Return(back, true);
+                        let back = Ask::Return(back, can_restock);
                         self.all_at_once(&ordered, [back.clone(), back, Ask::Cancel]).await;
                     }
                     4..6 => _ = self.ask(Some(key), None, Ask::Cancel).await,

@@ -13,9 +13,12 @@ use tokio::time::sleep;
 use uuid::Uuid;
 
 use super::{customer::Customer, shopper::insist};
-use crate::history::{
-    History, Item,
-    selling::{Ask, Count},
+use crate::{
+    history::{
+        History, Item,
+        selling::{Ask, Count},
+    },
+    release::Mix,
 };
 
 /// The pause between two counts.
@@ -24,12 +27,19 @@ const INTERVAL: Duration = Duration::from_millis(150);
 const MAX_ON_HAND: u64 = 24;
 
 /// Counts `item` until `stop` is set.
-pub(super) async fn run(mut client: Customer, mut rng: StdRng, item: Item, stop: Arc<AtomicBool>) -> History {
+pub(super) async fn run(mut client: Customer, mut rng: StdRng, mix: Mix, item: Item, stop: Arc<AtomicBool>) -> History {
     let mut previous = None;
     while !stop.load(Relaxed) {
-        let if_on_hand = client.look_at_stock(item).await.filter(|_| rng.random_ratio(1, 3));
+        let needs_condition = mix == Mix::EarlierPrograms;
+        let if_on_hand = client.look_at_stock(item).await.filter(|_| needs_condition || rng.random_ratio(1, 3));
         sleep(INTERVAL).await;
-        let count = Count { item, on_hand: rng.random_range(0..=MAX_ON_HAND), if_on_hand, end_holds: rng.random() };
+        if needs_condition && if_on_hand.is_none() {
+            continue;
+        }
+        let is_careless = mix == Mix::Unmixed && rng.random_ratio(1, 5);
+        let overwrite = if_on_hand.is_none() && !is_careless;
+        let on_hand = rng.random_range(0..=MAX_ON_HAND);
+        let count = Count { item, on_hand, if_on_hand, overwrite, end_holds: rng.random() };
         let mut asked = client.begin(Uuid::from_u128(rng.random()), None, None, Ask::Count(count));
         insist(&mut client, &mut asked, &stop, |_| false).await;
         // A late duplicate of the previous count must not overwrite this one.
