@@ -253,7 +253,7 @@ async fn a_shop_with_all_features_is_recovered_to_before_a_wrong_import() {
     import(
         cluster,
         "wrong",
-        "locations=all&existing=update&stock=set",
+        "locations=all&existing=update&stock=set&count=without-committed",
         &FILE.replace("Mug,9.00,5,5", "Cup,0.09,50,50").replace("100.00,1,1", "120.00,1,2"),
     )
     .await;
@@ -271,7 +271,10 @@ async fn a_shop_with_all_features_is_recovered_to_before_a_wrong_import() {
         (&json!(true), &json!(2), &json!(2100))
     );
     let sheet = Shop::new(cluster).get("/v1/items:export?location=north").await.expect(200).text();
-    let corrected = packer.send(Method::POST, "/v1/orders/ada/shipments/1/cancel", json!({}), 200).await;
+    // The import has found a surplus since, but its figures do not include that parcel.
+    let cancel = "/v1/orders/ada/shipments/1/cancel";
+    assert_eq!(packer.send(Method::POST, cancel, json!({}), 409).await["type"], "/problems/counted-since");
+    let corrected = packer.send(Method::POST, cancel, json!({"restock": true}), 200).await;
     assert_eq!(json!([corrected["erased"], corrected["to_ship"][0]["quantity"]]), json!([true, 3]));
     // That unit is on the shelf again, so a sheet from before is out of date.
     let outdated = preview(cluster, "existing=update&stock=set", &sheet.replace("52,52", "52,40")).await;

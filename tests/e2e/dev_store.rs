@@ -1,6 +1,7 @@
 //! `cluster-config dev`: what it prints, what it refuses, and that nothing stays behind.
 
 mod clock;
+mod keys;
 mod listen;
 mod losses;
 mod month_end;

@@ -25,6 +25,7 @@ mod monitoring;
 mod operating;
 mod orders;
 mod overload;
+mod permanent_keys;
 mod profiles;
 mod proxies;
 mod reads;

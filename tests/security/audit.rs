@@ -97,9 +97,10 @@ async fn returns_cancellations_and_counts_have_their_lines() {
         status(post(&format!("/v1/orders/{id}/cancel"))).await;
         line(&cluster, &file, done(json!({"order": id, "cancelled": true}))).await;
     }
-    let count = json!({"counts": [{"item_number": 1, "on_hand": 7}], "reason": "stocktake"});
+    let count = json!({"counts": [{"item_number": 1, "on_hand": 7, "if_on_hand": 100}], "reason": "stocktake"});
     status(http.post(cluster.front() + "/v1/stock:batch").bearer_auth(&till).json(&count)).await;
-    line(&cluster, "frontend-1.audit", done(count)).await;
+    let change = json!({"counts": [{"item_number": 1, "on_hand": 7}], "reason": "stocktake"});
+    line(&cluster, "frontend-1.audit", done(change)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

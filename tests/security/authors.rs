@@ -55,7 +55,7 @@ async fn every_write_has_its_token_in_the_journal() {
         ("cancel", post(&order, "/v1/orders/held/cancel")),
         ("price", get(&front, "/update_c/1/9")),
         ("adjustment", get(&replica, "/update_q/1/1")),
-        ("count", http.put(format!("{front}/v1/items/1/stock")).json(&json!({"on_hand": 3}))),
+        ("count", http.put(format!("{front}/v1/items/1/stock")).json(&json!({"on_hand": 3, "overwrite": true}))),
         ("added", post(&front, "/v1/items:batch").json(&json!({"items": [{"item_number": 9, "title": "a"}]}))),
         ("withdrawn", http.delete(format!("{front}/v1/items/1"))),
     ] {

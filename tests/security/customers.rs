@@ -84,7 +84,8 @@ async fn the_right_stock_changes_nothing_but_the_stock() {
         assert_eq!(status(request.bearer_auth(&packer)).await, expected, "{field}");
     }
     for item in ["2", "sku:MUG"] {
-        let (succeeded, output) = cluster.runs("catalogctl", &["set-stock", item, "3", "--token", &packer]).await;
+        let count = ["set-stock", item, "3", "--overwrite", "--token", &packer];
+        let (succeeded, output) = cluster.runs("catalogctl", &count).await;
         assert!(succeeded && output.contains("the count is saved"), "{output}");
     }
 }

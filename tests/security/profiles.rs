@@ -13,7 +13,8 @@ async fn items_off_sale_are_listed_only_with_read_and_changes_are_audited() {
     let cluster = TestCluster::start("profile-rights", Options::single().secure()).await;
     let (http, office) = (client(&cluster), token(&cluster, "office", &["--can", "read,edit"]).await);
     let window = token(&cluster, "window", &["--can", "browse"]).await;
-    let (shop, count) = (json!({"name": null, "currency": "EUR"}), json!({"counts": [{"sku": "A", "on_hand": 7}]}));
+    let shop = json!({"name": null, "currency": "EUR"});
+    let count = json!({"counts": [{"sku": "A", "on_hand": 7, "if_on_hand": 100}]});
     for (method, path, body, change) in [
         (
             "PATCH",
@@ -27,7 +28,7 @@ async fn items_off_sale_are_listed_only_with_read_and_changes_are_audited() {
             json!({"items": [{"sku": "B", "title": "T"}]}),
             json!({"imported": [{"sku": "B"}]}),
         ),
-        ("POST", "/v1/stock:batch", count.clone(), count),
+        ("POST", "/v1/stock:batch", count, json!({"counts": [{"sku": "A", "on_hand": 7}]})),
         ("PATCH", "/v1/shop", shop.clone(), shop),
         (
             "PATCH",

@@ -41,7 +41,7 @@ async fn conditions_counts_and_warnings_follow_the_recovered_state() {
     let mugs = |quantity: u64| json!([{"sku": "MUG", "quantity": quantity}]);
     shop.post_under("ada", "frontend-1", "/v1/orders", json!({"lines": mugs(3)})).await.expect(201);
     ship("first", 0).await.expect(200);
-    shop.put("/v1/items/sku:MUG/stock", json!({"on_shelf": 8})).await.expect(200);
+    shop.put("/v1/items/sku:MUG/stock", json!({"on_shelf": 8, "if_on_shelf": 9})).await.expect(200);
     shop.put("/v1/channels/etsy/orders/1", report(1, 0)).await.expect(200);
     shop.patch("/v1/items/sku:SET", json!({"parts": mugs(2)})).await.expect(200);
     let point = cluster.wait_archived().await.unwrap();
@@ -51,7 +51,7 @@ async fn conditions_counts_and_warnings_follow_the_recovered_state() {
         shop.post("/v1/items:batch", price_change(900, 950)).await.expect(200);
         let order = shop.put("/v1/channels/etsy/orders/1", report(2, 1)).await.expect(200).json();
         assert_eq!(order["warnings"][0]["code"], "became-kit", "{order}");
-        shop.put("/v1/items/sku:MUG/stock", json!({"on_shelf": 5})).await.expect(200);
+        shop.put("/v1/items/sku:MUG/stock", json!({"on_shelf": 5, "if_on_shelf": 7})).await.expect(200);
         assert_eq!(counts(cluster).await, json!([[9, 8], [7, 5]]));
     };
     make_later_writes().await;

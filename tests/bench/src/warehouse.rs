@@ -64,7 +64,7 @@ async fn add_locations(store: &Store) -> anyhow::Result<()> {
     for first in (1..=store.items).step_by(batch) {
         let rows = |item| OTHER_LOCATIONS.map(|code| json!({"item_number": item, "location": code, "on_hand": STOCK}));
         let counts: Value = (first..=store.items).take(batch).flat_map(rows).collect();
-        write("POST", "/v1/stock:batch", json!({"counts": counts})).await?;
+        write("POST", "/v1/stock:batch", json!({"counts": counts, "overwrite": true})).await?;
     }
     Ok(())
 }

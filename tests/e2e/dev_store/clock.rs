@@ -16,7 +16,7 @@ fn time_of(text: &Value) -> SystemTime {
 }
 
 impl Dev {
-    async fn advance(&self, seconds: u64) -> SystemTime {
+    pub(super) async fn advance(&self, seconds: u64) -> SystemTime {
         time_of(&self.send("POST /v1/test/clock", json!({"advance_seconds": seconds})).await.expect(200).json()["time"])
     }
 
@@ -102,13 +102,16 @@ async fn a_sale_opens_and_its_list_is_served_turn_by_turn() {
 async fn keys_expire_and_sales_fall_on_a_new_day() {
     let store = Dev::start(&[]).await;
     store.add(5).await;
-    let deliver = || store.send_under("delivery", "PATCH /v1/items/1", json!({"add_quantity": 10}));
+    let reprice = || store.send_under("new-price", "PATCH /v1/items/1", json!({"cost": 150}));
     let first = store.order("first").await;
-    deliver().await.expect(200);
+    reprice().await.expect(200);
+    store.send("PATCH /v1/items/1", json!({"cost": 200})).await.expect(200);
     store.advance(DAY - HOUR).await;
-    assert_eq!(deliver().await.header("idempotent-replayed"), Some("true"));
+    assert_eq!(reprice().await.header("idempotent-replayed"), Some("true"));
     let now = store.advance(HOUR).await;
-    assert_eq!(deliver().await.expect(200).json()["quantity"], 24);
+    assert_eq!(store.get("/v1/items/1").await["cost"], 200);
+    assert_eq!(reprice().await.expect(200).header("idempotent-replayed"), None);
+    assert_eq!(store.get("/v1/items/1").await["cost"], 150);
     assert_eq!(store.order("first").await["id"], first["id"]);
     let second = store.order("second").await;
     assert!(time_of(&second["time"]) >= now);

@@ -34,7 +34,7 @@ const DAYS: &[&[&str]] = &[
     ],
     &[
         r#"POST /v1/orders/1-0/shipments {}"#,
-        r#"PUT /v1/items/1/stock {"location": "stall", "on_shelf": 7}"#,
+        r#"PUT /v1/items/1/stock {"location": "stall", "on_shelf": 7, "if_on_shelf": 10}"#,
         r#"PATCH /v1/items/2 {"cost": 950}"#,
         r#"PUT /v1/channels/etsy/orders/1 {"version": 1, "lines": [{"sku": "CAN", "quantity": 30}]}"#,
     ],
@@ -81,7 +81,7 @@ impl Dev {
         shelves
     }
 
-    async fn catalogctl(&self, arguments: &[&str]) -> String {
+    pub(super) async fn catalogctl(&self, arguments: &[&str]) -> String {
         let mut folders = fs::read_dir(self.folder.path()).expect("a folder");
         let layout = folders.next().expect("the store's folder").expect("an entry").path().join("dev-store.toml");
         let output = Command::new(program("catalogctl")).arg("-c").arg(layout).args(arguments).output().await;
@@ -161,7 +161,7 @@ async fn an_item_is_marked_for_the_days_until_its_tracking_began_or_it_was_withd
     let path = format!("/v1/stock?zone={ZONE}");
     let day = store.get(&path).await["day"].as_str().expect("a day").to_owned();
     store.begin_next_day().await;
-    store.send("PATCH /v1/items/1", json!({"tracked": true})).await.expect(200);
+    store.send("PUT /v1/items/1/stock", json!({"on_hand": 5, "if_on_hand": 5, "tracked": true})).await.expect(200);
     assert!(store.send("DELETE /v1/items/3", Value::Null).await.status < 300);
     let marks = async |path: &str| {
         let report = store.get(path).await;
@@ -181,7 +181,7 @@ async fn a_day_has_the_currency_that_it_ended_with_and_a_mistyped_location_is_re
     let mut days = Vec::new();
     for currency in ["EUR", "JPY", "USD"] {
         store.begin_next_day().await;
-        store.send("PATCH /v1/shop", json!({"currency": currency})).await.expect(200);
+        store.send("PATCH /v1/shop", json!({"currency": currency, "keep_prices": true})).await.expect(200);
         let day = store.get(&format!("/v1/stock?zone={ZONE}")).await["day"].as_str().expect("a day").to_owned();
         days.push((day, currency));
     }

@@ -385,7 +385,8 @@ pub(super) async fn assert_recorded_responses(cluster: &TestCluster, release: Re
 /// Four holds of the old release keep two units of item 651 each.
 async fn assert_old_holds_count(cluster: &TestCluster) {
     let shop = Shop::new(cluster);
-    let count = json!({"counts": [{"item_number": 651, "on_hand": 7}], "end_holds": true});
+    let row = json!({"item_number": 651, "on_hand": 7, "without_committed": true, "overwrite": true});
+    let count = json!({"counts": [row], "end_holds": true});
     assert_eq!(shop.post("/v1/stock:batch", count).await.expect(200).json()["ended_holds"], 1);
     let stock = shop.get("/v1/items/651/stock").await.expect(200).json();
     assert_eq!((&stock["available"], &stock["held"]), (&json!(1), &json!(6)));

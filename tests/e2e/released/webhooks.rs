@@ -56,7 +56,8 @@ async fn every_released_type_of_event_is_delivered() {
         "webhook add {url} --key items --type item.changed; webhook test items;
         webhook add {url} --key journal --type {types} --after start --batch 1000;
         shop --shipments yes; location add north; add --title Mug --topic Kitchen --cost 9 --quantity 1;
-        change 660 --cost 7; add-stock 660 5; set-stock 660 50; transfer 660x1 --from main --to north;
+        change 660 --cost 7; add-stock 660 5; set-stock 660 50 --overwrite;
+        transfer 660x1 --from main --to north;
         buy 660 --key shipped; ship shipped; return shipped 660;
         buy 660 --key cancelled --location main; reallocate cancelled --to north; cancel cancelled; withdraw 660;
         add --title Cup --topic Kitchen --cost 9 --quantity 2 --sku CUP; buy sku:CUP --key corrected; ship corrected;

@@ -17,12 +17,10 @@ pub async fn sell_beyond_the_tail(shop: &Shop<'_>) {
         placed = shop.post("/v1/orders:batch", json!({"orders": orders})).await.expect(200).json();
     }
     let oldest = when_ready(shop, "/v1/orders?limit=1").await;
-    let is_strict = shop.get("/v1/shop").await.expect(200).json()["strict_stock"] == true;
-    let cancellation = if is_strict { json!({"restock_shipped": true}) } else { json!({}) };
     for (order, action, body) in [
         (&placed["orders"][1]["order"], "returns", json!({"lines": lines(1)})),
         (&placed["orders"][2]["order"], "returns", json!({"restock": false})),
-        (&oldest["orders"][0], "cancel", cancellation),
+        (&oldest["orders"][0], "cancel", json!({"restock_shipped": true})),
     ] {
         shop.post(&format!("/v1/orders/{}/{action}", text(&order["id"])), body).await.expect(200);
     }

@@ -22,7 +22,7 @@ use serde_json::{Value, json};
 const JSON: Option<&str> = Some("application/json");
 /// The order or hold in the path.
 const ID: CommandId = CommandId(7);
-const KEYS: [&str; 30] = [
+const KEYS: [&str; 31] = [
     "amount",
     "line",
     "parts",
@@ -51,6 +51,7 @@ const KEYS: [&str; 30] = [
     "counts",
     "on_hand",
     "if_on_hand",
+    "overwrite",
     "end_holds",
     "reason",
 ];
@@ -238,13 +239,19 @@ fn of_action(action: &Action) -> Value {
             })
         }
         Action::ExtendHold { seconds, .. } => json!({ "seconds": seconds }),
-        Action::Return(Return { lines, sku_lines, restock, .. }) => {
+        Action::Return(Return { lines, sku_lines, restock, states_restock, .. }) => {
+            let restock = (*states_restock || !restock).then_some(restock);
             json!({ "lines": of_lines(json!(lines), sku_lines), "restock": restock })
         }
         Action::Refund(refund) => json!({ "amount": refund.amount, "line": refund.line, "reason": refund.reason }),
         Action::Cancel(cancellation) => json!({ "unless_bought": cancellation.unless_bought }),
         Action::CountStock(StockCount { rows, end_holds, reason, .. }) => {
-            let row = |row: &CountRow| json!({ "item_number": row.item_number, "on_hand": row.on_hand, "if_on_hand": row.if_on_hand });
+            let row = |row: &CountRow| {
+                json!({
+                    "item_number": row.item_number, "on_hand": row.on_hand, "if_on_hand": row.if_on_hand,
+                    "overwrite": row.overwrite.then_some(true),
+                })
+            };
             json!({ "counts": Value::from_iter(rows.iter().map(row)), "end_holds": end_holds, "reason": reason })
         }
         other => panic!("{other:?} has no body"),
@@ -441,8 +448,11 @@ fn extensions() {
 
 #[test]
 fn returns() {
-    let good = (vec(lines(), 0..6), any::<bool>())
-        .prop_map(|(lines, restock)| Action::Return(Return::new(ID, lines, restock)));
+    let good = (vec(lines(), 0..6), any::<Option<bool>>()).prop_map(|(lines, restock)| {
+        let mut units = Return::new(ID, lines, restock.unwrap_or(true));
+        units.states_restock = restock.is_some();
+        Action::Return(units)
+    });
     v1("bodies of returns", good, |body| parse_return(ID, JSON, body));
 }
 
@@ -462,6 +472,7 @@ fn counts(numbers: impl Strategy<Value = u64>, max_rows: usize) -> impl Strategy
         let rows = rows.into_iter().map(|(item_number, (on_hand, if_on_hand))| {
             let mut row = CountRow::new(item_number, on_hand);
             row.if_on_hand = if_on_hand;
+            row.overwrite = if_on_hand.is_none() && on_hand.is_multiple_of(2);
             row
         });
         let mut count = StockCount::new(rows.collect());
@@ -476,7 +487,10 @@ fn single_counts() {
         let Action::CountStock(StockCount { rows, end_holds, reason, .. }) = action else {
             panic!("{action:?} is no count")
         };
-        json!({ "on_hand": rows[0].on_hand, "if_on_hand": rows[0].if_on_hand, "end_holds": end_holds, "reason": reason })
+        json!({
+            "on_hand": rows[0].on_hand, "if_on_hand": rows[0].if_on_hand,
+            "overwrite": rows[0].overwrite.then_some(true), "end_holds": end_holds, "reason": reason,
+        })
     };
     v1_with("bodies of counts", counts(Just(3), 1), of_count, |body| parse_count(3, body));
 }
