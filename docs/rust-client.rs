@@ -1,4 +1,4 @@
-//! Connects to a store, and places an order that is safe to retry.
+//! Connects to a store, places an order that is safe to retry, and counts a shelf.
 
 use std::{error::Error, path::Path, time::Duration};
 
@@ -6,7 +6,7 @@ use catalog_client::{
     Buyer, CommandId, GuardedLine, KeyOrigin,
     client::{CatalogClient, Options, ReplicaAddress},
     net::Transport,
-    v2::{Action, Command, Outcome, Purchase},
+    v2::{Action, Command, CountRow, Outcome, Purchase, StockCount, WarehouseFault},
 };
 use cluster_tls::{Credentials, Files};
 use order_client::{Orders, Server};
@@ -37,6 +37,24 @@ pub async fn buy(catalog: &CatalogClient, orders: &Orders, key: &str, quantity: 
         Outcome::Placed(details) => format!("placed {}", details.order.id),
         Outcome::OutOfStock { left, .. } => format!("only {left} left"),
         other if other.took_effect() => "done".into(),
+        other => format!("refused: {other:?}"),
+    })
+}
+
+/// `expected` is what the store had on the shelf when the counting began, so that no sale made meanwhile is undone.
+pub async fn count(catalog: &CatalogClient, key: &str, expected: u64, found: u64) -> Result<String, Box<dyn Error>> {
+    let deadline = Instant::now() + Duration::from_secs(30);
+    let mut row = CountRow::new(1, found);
+    row.is_shelf = true;
+    row.if_on_shelf = Some(expected);
+    let action = Action::CountStock(StockCount::new(vec![row]));
+    let revision = catalog.read_index(deadline).await?;
+    let command = Command::new(CommandId::from_key(key)?, KeyOrigin::Client, revision, action);
+    Ok(match catalog.submit_v2(vec![command], deadline).await?.answers.remove(0).outcome {
+        Outcome::WarehouseRefused(refusal) if refusal.fault == WarehouseFault::StockChanged => {
+            format!("count again: the store now has {}", refusal.on_shelf)
+        }
+        other if other.took_effect() => "counted".into(),
         other => format!("refused: {other:?}"),
     })
 }

@@ -14,7 +14,7 @@ fn the_page_shows_the_example_that_is_run() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_example_buys_once_with_and_without_tls() {
+async fn the_example_buys_once_and_counts_with_and_without_tls() {
     for options in [Options::single(), Options::single().secure()] {
         let cluster = TestCluster::start("rust-clients", options).await;
         let layout = &cluster.cluster.layout;
@@ -32,5 +32,10 @@ async fn the_example_buys_once_with_and_without_tls() {
         assert_eq!(buy("ada-1", 2).await, first);
         assert_eq!(buy("ada-1", 3).await, "refused: KeyReused");
         assert_eq!(buy("ada-2", 100).await, "only 98 left");
+
+        let count = async |key: &str, expected: u64| example::count(&catalog, key, expected, 90).await.unwrap();
+        assert_eq!(count("count-1", 100).await, "count again: the store now has 98");
+        assert_eq!(count("count-2", 98).await, "counted");
+        assert_eq!(buy("ada-3", 100).await, "only 90 left");
     }
 }
