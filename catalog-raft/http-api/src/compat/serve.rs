@@ -29,7 +29,7 @@ pub async fn operation_of(call: &mut Call) -> Result<Operation, Refused> {
 pub async fn write(call: &Call, operation: &Operation) -> Result<Response, Refused> {
     let mut action = command_action(operation).ok_or_else(Refused::not_found)?.into();
     if let Action::ChangeItem(patch) = &mut action {
-        patch.presumes_arrival = patch.add_quantity.is_some_and(|change| change > 0);
+        patch.may_presume = patch.add_quantity.is_some();
     }
     let key = call.key()?;
     let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;

@@ -222,8 +222,8 @@ with_profile! {
         /// affected by sales.
         #[serde(default, deserialize_with = "optional_object", skip_serializing_if = "Option::is_none")]
         pub if_unchanged: Option<Box<ItemValues>>,
-        /// The location to which `add_quantity` applies. By default, added units go to `main`, and removed units are
-        /// taken from locations in the same order as for a sale.
+        /// The location to which `add_quantity` applies. By default, added units go to `main`. Required to remove units
+        /// of an item that is on the shelves of several locations that sell always.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::LocationCode>)]
         pub location: Option<String>,

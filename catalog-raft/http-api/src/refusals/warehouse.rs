@@ -46,13 +46,14 @@ refusals! {
     }
 
     LOCATION_NEEDED = 409 "location-needed" {
-        operations: "countStock countStocks",
-        meaning: "The count names no location, and the item has units outside `main`.",
-        remedy: "Send the `location` that you counted.",
-        catalogctl: "item {item_number} has units outside main, and nothing was done: say with --location where you \
-            counted",
+        operations: "changeItem countStock countStocks",
+        meaning: "A count or a change of stock names no location, and the item has units outside `main`.",
+        remedy: "Send the `location` that you mean.",
+        catalogctl: "item {item_number} has units outside main, and nothing was done: say with --location which shelf \
+            you mean, and use a new --key if you gave one",
         (Warehouse(WarehouseFault::LocationNeeded, refusal)) => []
-            "{} has units outside main, and nothing was done: send the location that was counted", item_at(refusal);
+            "{} has units outside main, and nothing was done: send the location that you mean, with a new \
+            Idempotency-Key if you sent one", item_at(refusal);
     }
 
     BELOW_COMMITTED = 409 "below-committed" {

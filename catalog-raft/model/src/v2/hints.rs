@@ -12,7 +12,7 @@ impl Action {
             Self::LoadItems { items } | Self::ImportItems { items, .. } => {
                 items.iter_mut().for_each(|item| item.without_withdrawn = false);
             }
-            Self::ChangeItem(patch) => patch.presumes_arrival = false,
+            Self::ChangeItem(patch) => patch.may_presume = false,
             Self::CountStock(count) => {
                 for row in &mut count.rows {
                     row.overwrite = false;

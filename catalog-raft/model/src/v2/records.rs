@@ -78,7 +78,7 @@ record! {
         /// not affected by sales.
         if_unchanged: Option<Box<ItemValues>> = (tag 9, level 6),
         /// The location whose stock `add_quantity` changes. By default, units are added at `main`, and removed from the
-        /// locations that would supply an order.
+        /// one location that sells always and has any.
         location: Option<LocationCode> = (tag 10, level 7),
         /// Identifies the item by SKU instead of by number. If this is set, `item_number` is 0.
         sku: Option<Arc<str>> = (tag 11, level 7),
@@ -90,9 +90,10 @@ record! {
         arrived: Option<bool> = (tag 13, level 9),
         /// Allows removing promised (preorder) units that are already sold. Those units are then recorded as owed.
         accept_shortage: bool = (tag 14, level 9),
-        /// Set by the compatible routes, which cannot state `arrived`: a delivery at `main` brings its promised units.
+        /// Set by the compatible routes, which cannot state `arrived` or `location`. A delivery then brings the promised
+        /// units, and a removal takes its units as an order would.
         #[doc(hidden)]
-        presumes_arrival: bool = (tag 15, level 12),
+        may_presume: bool = (tag 15, level 12),
     }
 }
 

@@ -215,7 +215,8 @@ pub enum WarehouseFault {
     LocationInUse,
     /// The order names a location that is set to supply no orders.
     NeverSells,
-    /// A stock count must name a location, because the item has units outside [`MAIN`](super::MAIN).
+    /// A stock count must name a location, because the item has units outside [`MAIN`](super::MAIN). So must a removal
+    /// of units that several shelves could supply.
     LocationNeeded,
     /// The order must not be split, and no single location can supply all of it. The refusal names an item of which the
     /// first location does not have the requested `units`.

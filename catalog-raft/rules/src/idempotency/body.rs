@@ -232,7 +232,7 @@ mod tests {
             // See `Action::drop_hints`.
             "overwrite",
             "without_withdrawn",
-            "presumes_arrival",
+            "may_presume",
             "states_restock",
             "keep_prices",
             "Return.shipped",

@@ -96,7 +96,7 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
             let CountRow { promised, arrived, .. } = *row;
             let accept_shortage = count.accept_shortage;
             let location = row.location.as_ref();
-            let delivery = Delivery { change, location, promised, arrived, presumes_arrival: false, accept_shortage };
+            let delivery = Delivery { change, location, promised, arrived, may_presume: false, accept_shortage };
             adjustments.push(delivery.check(context, item)?);
             change
         } else if row.promised || row.arrived.is_some() {
@@ -123,7 +123,10 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
     let mut ended_holds = end_holds(context, &rows)?;
     for row in &rows {
         let drift = context.take_drift(row.item_number, row.location);
-        context.note_count(row.item_number, row.location, row.surplus - drift)?;
+        // Without a true record, any counted unit may be a surplus.
+        let has_record = !to_track.contains(&row.item_number) || context.is_followed(row.item_number);
+        let surplus = if has_record { row.surplus - drift } else { row.surplus.max(1) };
+        context.note_count(row.item_number, row.location, surplus)?;
         context.note_withdrawn_twin(row.item_number);
         context.changes.note_committed(row.item_number, row.unclear);
     }

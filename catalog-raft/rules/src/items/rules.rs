@@ -76,7 +76,7 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     let ItemPatch { item_number, ref title, ref topic, cost, add_quantity, if_match, per_customer, .. } = *patch;
     let mut empty = ItemPatch::new(item_number);
     empty.if_match = if_match;
-    empty.presumes_arrival = patch.presumes_arrival;
+    empty.may_presume = patch.may_presume;
     empty.reason = patch.reason.clone();
     empty.if_unchanged = patch.if_unchanged.clone();
     if *patch == empty
@@ -96,10 +96,10 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     }
     let resolved = context.resolve_parts(patch.profile.as_deref(), 0, &NewSkus::new())?;
     check_stock_of_kit(context, patch)?;
-    let ItemPatch { promised, arrived, presumes_arrival, accept_shortage, .. } = *patch;
+    let ItemPatch { promised, arrived, may_presume, accept_shortage, .. } = *patch;
     let change = add_quantity.unwrap_or(0);
     let location = patch.location.as_ref();
-    let delivery = Delivery { change, location, promised, arrived, presumes_arrival, accept_shortage };
+    let delivery = Delivery { change, location, promised, arrived, may_presume, accept_shortage };
     let adjustment = delivery.check(context, item)?;
     let profile = context.patched_profile(item_number, resolved.as_ref().or(patch.profile.as_deref()));
     if promised && profile.as_ref().is_some_and(|profile| profile.untracked || profile.no_shipping) {

@@ -67,16 +67,19 @@ impl Context<'_> {
         if self.selling.shop.locations.len() <= 1 || named(sourcing).is_some() || !self.has(Feature::NoGuesses) {
             return Ok(());
         }
-        let candidates = self.candidates(None);
         for &Line { item_number, .. } in lines.iter() {
-            let shelves = candidates.iter().filter(|code| self.shelf_balance(item_number, code) > 0);
             let has_shelves = self.view.is_stocked(item_number) || self.is_followed(item_number);
-            if has_shelves && self.view.requires_shipping(item_number) && shelves.count() > 1 {
+            if has_shelves && self.view.requires_shipping(item_number) && self.is_on_several_shelves(item_number) {
                 let refusal = refusal_of_units(WarehouseFault::LocationUnclear, item_number, None, 0);
                 return Err(Outcome::WarehouseRefused(refusal));
             }
         }
         Ok(())
+    }
+
+    /// Whether more than one location that sells always has units of the item on its shelf.
+    pub fn is_on_several_shelves(&self, item_number: ItemNumber) -> bool {
+        self.candidates(None).into_iter().filter(|code| self.shelf_balance(item_number, code) > 0).count() > 1
     }
 
     /// The locations that may supply an order, in order of preference. Named locations that no longer exist or sell, as

@@ -23,8 +23,8 @@ pub(crate) struct Delivery<'a> {
     pub location: Option<&'a LocationCode>,
     pub promised: bool,
     pub arrived: Option<bool>,
-    /// See [`ItemPatch::presumes_arrival`](catalog_model::v2::ItemPatch::presumes_arrival).
-    pub presumes_arrival: bool,
+    /// See [`ItemPatch::may_presume`](catalog_model::v2::ItemPatch::may_presume).
+    pub may_presume: bool,
     pub accept_shortage: bool,
 }
 
@@ -90,9 +90,15 @@ impl Delivery<'_> {
                 }
                 plan.promise = Some(PromiseChange::Broken { units, unsold });
             }
-            (false, units) if change < 0 => plan.moves = removal(context, item, units, location)?,
+            (false, units) if change < 0 => {
+                plan.moves = removal(context, item, units, location)?;
+                let is_guess = location.is_none() && !self.may_presume && context.has(Feature::NoGuesses);
+                if is_guess && context.is_on_several_shelves(item_number) {
+                    return refuse(WarehouseFault::LocationNeeded, 0);
+                }
+            }
             (false, units) => {
-                if context.has(Feature::NoGuesses) && units > 0 && self.arrived.is_none() && !self.presumes_arrival {
+                if context.has(Feature::NoGuesses) && units > 0 && self.arrived.is_none() && !self.may_presume {
                     let expected = if location.is_some() { promised } else { shelves.promised(item_number) };
                     if expected > 0 {
                         return refuse(WarehouseFault::DeliveryUnclear, expected);

@@ -163,7 +163,7 @@ pub(super) fn check_free_units(
 
 /// Removes `left` committed units of an item from `sources`, starting with the `preferred` location. Returns the units
 /// removed at each location.
-pub(super) fn take_committed(
+pub(crate) fn take_committed(
     sources: &mut [Source],
     item_number: ItemNumber,
     mut left: u64,
