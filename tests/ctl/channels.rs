@@ -47,20 +47,21 @@ async fn the_order_of_a_channel_is_reported_read_and_found() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn unclear_returns_and_corrections_warn_a_script_and_ask_a_person() {
+async fn unclear_returns_and_corrections_refuse_a_script_and_ask_a_person() {
     let cluster = &mug_shop("ctl-unclear-returns").await;
     run_all(
         cluster,
         &[
             ("buy 1x9 --key ada", 0, "unshipped"),
             ("ship ada 1x4", 0, "1x5 at main"),
-            ("return ada 1 --if-returned 0", 0, "give --shipped or --unshipped"),
-            ("return ada 1 --if-returned 0", 1, "--if-returned"),
+            ("return ada 1 --if-returned 0", 1, "--unshipped"),
+            ("return ada 1 --shipped --if-returned 0", 0, "returned: 1x1"),
+            ("return ada 1 --shipped --if-returned 0", 1, "--if-returned"),
         ],
     )
     .await;
     assert_eq!(run(cluster, "return ada 1 --shipped").await.expect(0).err, "");
-    at_terminal(cluster, "return ada sku:MUG", "").await.expect(1).says("2 shipped and 5 left to ship");
+    at_terminal(cluster, "return ada sku:MUG", "").await.expect(1).says("a return of shipped units?");
     at_terminal(cluster, "return ada 1", "n").await.expect(0).says("to ship: 1x4");
     at_terminal(cluster, "return ada 1", "y").await.expect(0).says("to ship: 1x4");
     run_all(
@@ -70,19 +71,21 @@ async fn unclear_returns_and_corrections_warn_a_script_and_ask_a_person() {
             ("buy 1x2 --key bob", 0, "unshipped"),
             ("reallocate bob 1 --to berlin", 0, "1x1 at berlin"),
             ("ship bob --from berlin --key parcel", 0, "to ship: 1x1 at main\n"),
-            ("set-stock 1 5 --on-shelf --location berlin", 0, "berlin"),
+            ("set-stock 1 5 --on-shelf --location berlin --if-on-shelf 4", 0, "berlin"),
         ],
     )
     .await;
-    at_terminal(cluster, "shipment cancel bob 1", "n").await.expect(1).says("was counted at berlin");
+    at_terminal(cluster, "shipment cancel bob 1", "").await.expect(1).says("was counted at berlin");
     run_all(
         cluster,
         &[
-            ("shipment cancel bob 1", 0, "warning: item 1 was counted at berlin"),
+            ("shipment cancel bob 1", 1, "--restock"),
+            ("shipment cancel bob 1 --restock no", 0, "fulfilment: unshipped"),
             ("ship bob --from berlin --key parcel", 0, "use a new --key"),
             ("withdraw 1", 0, "left to ship"),
-            ("add --title Mug --topic Home --cost 1 --quantity 5 --sku MUG", 0, "warning: the withdrawn item 1"),
-            ("set-stock 2 6 --on-shelf", 0, "warning: the withdrawn item 1"),
+            ("add --title Mug --topic Home --cost 1 --quantity 5 --sku MUG", 1, "--without-withdrawn"),
+            ("add --title Mug --topic Home --cost 1 --quantity 5 --sku MUG --without-withdrawn", 0, "quantity  5"),
+            ("set-stock 2 6 --on-shelf --overwrite", 1, "--without-withdrawn"),
         ],
     )
     .await;

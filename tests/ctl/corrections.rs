@@ -22,9 +22,9 @@ async fn shipments_are_corrected_and_a_cancellation_asks_about_them() {
         ("shipment list ada", 0, "cancelled: 1x3 at main, 1x2 at berlin (1Z)"),
         ("ship ada 1x3", 0, "shipment 2 of"),
         ("hold 1 --key bob", 0, "hold"),
-        ("buy --hold bob --shipped", 0, "fulfilment: shipped"),
-        ("cancel bob -o json", 0, "cancellation-unclear"),
-        ("shop --strict-stock yes", 0, "strict"),
+        ("buy --hold bob --shipped", 1, "--location"),
+        ("buy --hold bob --shipped --location main", 0, "fulfilment: shipped"),
+        ("cancel bob --restock-shipped yes", 0, "is cancelled"),
         ("cancel ada", 1, "--restock-shipped"),
     ] {
         run(cluster, line).await.expect(status).says(words);

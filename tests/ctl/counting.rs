@@ -68,28 +68,21 @@ async fn a_file_counts_the_location_that_it_names() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_unclear_count_asks_a_person_warns_a_program_and_fails_in_a_strict_shop() {
+async fn an_unclear_count_asks_a_person_and_refuses_a_program() {
     const FILES: [&str; 2] = ["SKU,Qty\nMUG,5\n", "item_number,title,topic,cost,quantity\n1,=Mug,Home,900,6\n"];
     let cluster = &mug_shop("ctl-count-unclear").await;
-    let (shop, count) = (Shop::new(cluster), json!({"counts": [{"sku": "MUG", "on_hand": 4}]}));
+    let shop = Shop::new(cluster);
+    let count = json!({"counts": [{"sku": "MUG", "on_hand": 4}]});
     run(cluster, "buy 1x2").await.expect(0);
-    for _ in 0..2 {
-        let counted = shop.post_under("count", "frontend-1", "/v1/stock:batch", count.clone()).await.expect(200).json();
-        assert_eq!(counted["warnings"][0]["code"], "count-unclear");
-    }
     for text in FILES {
         let line = format!("import {} --existing update --stock set", file(cluster, "count.csv", text));
         at_terminal(cluster, &line, "").await.expect(1).says("--count without-committed");
         assert_eq!(preview(cluster, text).await["choices"][0]["value"], "on-shelf");
-        run(cluster, &line).await.expect(0).says("--count on-shelf");
     }
-    run(cluster, "set-stock 1 9").await.expect(0).says("--on-shelf");
-
-    run(cluster, "shop --strict-stock yes").await.expect(0);
     assert_eq!(shop.post("/v1/stock:batch", count).await.expect(409).json()["type"], "/problems/count-unclear");
     run(cluster, "set-stock 1 3").await.expect(1).says("--without-committed");
-    for (answer, status, free) in [("", 1, 9), ("y", 0, 1), ("n", 0, 3)] {
-        at_terminal(cluster, "set-stock sku:MUG 3", answer).await.expect(status).says("does your count include them?");
+    for (answers, status, free) in [("", 1, 98), ("y\ny", 0, 1), ("n\ny", 0, 3)] {
+        at_terminal(cluster, "set-stock sku:MUG 3", answers).await.expect(status).says("does your count include them?");
         assert_eq!(shop.stock(1).await, free);
     }
     for (units, text) in (5..).zip(FILES) {
@@ -105,7 +98,7 @@ async fn an_unclear_count_asks_a_person_warns_a_program_and_fails_in_a_strict_sh
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_count_sheet_imports_back_and_undoes_no_shipment() {
     let cluster = &mug_shop("ctl-count-sheet").await;
-    for line in ["shop --strict-stock yes", "add-stock 1 5 --location berlin", "buy 1x2 --location berlin --key ada"] {
+    for line in ["add-stock 1 5 --location berlin", "buy 1x2 --location berlin --key ada"] {
         run(cluster, line).await.expect(0);
     }
     run(cluster, "list --location berlin --max-quantity 3 --in-stock").await.says("Mug");

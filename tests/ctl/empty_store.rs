@@ -18,7 +18,7 @@ async fn a_store_without_examples_stays_empty_and_then_sells_by_sku() {
     let added = run("add --title Mug --topic Kitchen --price 12.50 --quantity 5 --sku MUG/1 -o json").await.document();
     assert_eq!(added["item_number"], 1);
     assert!(run("buy sku:MUG/1 x2").await.out.contains("total $25.00"));
-    assert!(run("set-stock sku:MUG/1 9").await.out.contains("on hand   9"));
+    assert!(run("set-stock sku:MUG/1 9 --overwrite").await.out.contains("on hand   9"));
     assert!(run(&format!("watch --count 1 --after {}", added["revision"])).await.out.contains("$12.50"));
     cluster.operate(&["down"]).await;
 }

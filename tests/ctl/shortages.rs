@@ -43,8 +43,8 @@ async fn a_short_count_is_refused_skipped_or_owed() {
         &[
             ("export --location main", 0, "Mug\",2,2"),
             ("set-stock 1 1 --on-shelf", 1, "--accept-shortage"),
-            ("set-stock 1 1 --on-shelf --accept-shortage", 0, "owed      2"),
-            ("set-stock sku:MUG 0 --on-shelf --accept-shortage", 0, "owed at main: 3"),
+            ("set-stock 1 1 --on-shelf --accept-shortage --if-on-shelf 2", 0, "owed      2"),
+            ("set-stock sku:MUG 0 --on-shelf --accept-shortage --if-on-shelf 1", 0, "owed at main: 3"),
             ("journal --kind owed", 0, "owed +1"),
             ("change 1 --on-sale no", 0, "on sale"),
             ("list --owed", 0, "(3 owed)"),
@@ -61,7 +61,7 @@ async fn units_are_promised_delivered_and_taken_back() {
     run_all(
         cluster,
         &[
-            ("set-stock 1 0 --on-shelf", 0, "quantity  0"),
+            ("set-stock 1 0 --on-shelf --if-on-shelf 100", 0, "quantity  0"),
             ("add-stock 1 10 --promised", 0, "promised  10"),
             ("buy 1x6 --key ada", 0, "unshipped"),
             ("ship ada", 1, "promised or owed"),
@@ -69,8 +69,7 @@ async fn units_are_promised_delivered_and_taken_back() {
             ("journal --kind promised", 0, "promised +10"),
             ("set-stock 1 3 --without-committed", 1, "--on-shelf"),
             ("add-stock 1 1 --arrived yes", 0, "promised  9"),
-            ("add-stock 1 1", 0, "give --arrived"),
-            ("shop --strict-stock yes", 0, "strict"),
+            ("add-stock 1 1 --arrived yes", 0, "promised  8"),
             ("add-stock 1 1", 1, "--arrived yes or no"),
             ("add-stock 1 -1 --promised", 0, "promised  7"),
         ],
@@ -94,7 +93,7 @@ async fn an_export_with_main_closed_imports_as_its_goods_alone() {
         "hold 1x6 --location berlin",
         "add-stock 2 3 --location berlin",
         "hold 2x3",
-        "set-stock 2 1 --on-shelf --location berlin --accept-shortage",
+        "set-stock 2 1 --on-shelf --location berlin --accept-shortage --if-on-shelf 3",
         "location set main --sells never",
     ] {
         run(cluster, line).await.expect(0);
@@ -181,8 +180,13 @@ async fn an_export_offers_neither_what_an_untracked_item_has_sold_nor_a_kit_with
     let import = format!("import {}", file(copy, "all.csv", &served));
     run(copy, &import).await.expect(0).says("98 instead of 105").says("imported without parts and not on sale");
     run(copy, "buy sku:SET").await.expect(1);
+    run(cluster, "change 1 --tracked yes").await.expect(0);
+    // The copy was added untracked, so it needs a count.
+    run(copy, "change 1 --tracked yes").await.expect(1).says("--track");
+    assert_eq!(stock(copy, "MUG").await, json!({"main": 96, "berlin": 2}));
+    run(copy, "set-stock 1 96 --location main --track --also berlin=2 --overwrite").await.expect(0);
     for store in [cluster, copy] {
-        run(store, "change 1 --tracked yes").await.expect(0);
+        run(store, "buy 1x99").await.expect(1).says("98 left");
         assert_eq!(stock(store, "MUG").await, json!({"main": 96, "berlin": 2}));
     }
 }

@@ -15,7 +15,7 @@ pub fn of(problem: &Problem) -> String {
 }
 
 /// Replaces each `{name}` by its value, and each `{?name}` by nothing. `None` if the problem lacks one of the values.
-fn fill(template: &str, problem: &Problem) -> Option<String> {
+pub fn fill(template: &str, problem: &Problem) -> Option<String> {
     let mut parts = template.split('{');
     let mut text = parts.next()?.to_owned();
     for part in parts {

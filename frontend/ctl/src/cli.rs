@@ -187,8 +187,8 @@ pub enum Command {
         /// If the order was placed, leave it unchanged and exit with 1. Use this for an abandoned checkout
         #[arg(long)]
         unless_bought: bool,
-        /// yes puts the order's shipped units back into stock, and no leaves them out. Without this option, you are
-        /// asked at a terminal, and a script restocks them with a warning (or is refused under shop --strict-stock yes)
+        /// yes puts the order's shipped units back into stock, and no leaves them out. Say no if a count since has
+        /// included them. If the store needs this answer, you are asked at a terminal, and a script is refused
         #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
         restock_shipped: Option<bool>,
         #[command(flatten)]
@@ -260,6 +260,10 @@ pub enum Command {
         /// is shown
         #[arg(value_name = "CODE|none")]
         code: Option<NewCurrency>,
+        /// Confirm that all prices keep their numbers although the currency is changed or removed. Without this option,
+        /// you are asked at a terminal, and a script is refused
+        #[arg(long, requires = "code")]
+        keep_prices: bool,
         #[command(flatten)]
         key: KeyOption,
     },

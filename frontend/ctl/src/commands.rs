@@ -7,6 +7,7 @@ pub mod bench;
 pub mod cert;
 pub mod channels;
 pub mod deliveries;
+mod doubts;
 pub mod edits;
 pub mod effects;
 pub mod erase;
@@ -136,7 +137,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::SetStock(count) => stock::set_stock(&mut tools, &count).await,
         Command::Add(add) => items::add(&mut tools, &add).await,
         Command::Change(args) => edits::change(&mut tools, &args).await,
-        Command::Currency { code, key } => shop::currency(&mut tools, code, &key.get()).await,
+        Command::Currency { code, keep_prices, key } => shop::currency(&mut tools, code, keep_prices, key.get()).await,
         Command::Shop(args) => shop::shop(&mut tools, args).await,
         Command::Retention(args) => retention::show(&mut tools, args.preview).await,
         Command::Location { action } => warehouse::location(&mut tools, action.unwrap_or(LocationAction::List)).await,
@@ -145,8 +146,8 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Shipment(action) => shipments::shipment(&mut tools, action).await,
         Command::Reallocate(args) => shipments::reallocate(&mut tools, args).await,
         Command::Withdraw(args) => edits::withdraw(&mut tools, &args).await,
-        Command::Buy(Buy { hold: Some(hold), ahead, shipped, .. }) => {
-            holds::buy(&mut tools, &hold, ahead, shipped).await
+        Command::Buy(Buy { hold: Some(hold), ahead, shipped, source, .. }) => {
+            holds::buy(&mut tools, &hold, ahead, shipped, source.fields().0).await
         }
         Command::Buy(args) => orders::buy(&mut tools, &args).await,
         Command::Hold(hold) => holds::hold(&mut tools, &hold).await,

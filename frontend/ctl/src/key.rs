@@ -11,6 +11,20 @@ pub struct Key {
     pub is_given: bool,
 }
 
+impl Key {
+    pub fn fresh() -> Self {
+        Self { text: fresh(), is_given: false }
+    }
+
+    /// Returns the key for a refused write that is sent again as `answered`. The same answer always gets the same key,
+    /// so running the command again does not double the write.
+    #[must_use]
+    pub fn for_answer(&self, answered: &[u8]) -> Self {
+        let name = [self.text.as_bytes(), b"\n", answered].concat();
+        Self { text: Uuid::new_v5(&Uuid::nil(), &name).to_string(), is_given: self.is_given }
+    }
+}
+
 pub fn fresh() -> String {
     CommandId::new().to_string()
 }

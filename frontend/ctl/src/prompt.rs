@@ -17,6 +17,18 @@ pub fn yes_or_no(question: impl Display) -> Result<bool, Failure> {
     read_answer().ok_or_else(|| Failure::refused("nothing was changed: run it again, and answer y or n"))
 }
 
+/// Asks a question that has no default, until `parse` accepts the answer. An empty answer aborts the command.
+pub fn value<T>(question: impl Display, parse: impl Fn(&str) -> Result<T, String>) -> Result<T, Failure> {
+    note(question);
+    while let Some(text) = line("your answer:").filter(|text| !text.is_empty()) {
+        match parse(&text) {
+            Ok(value) => return Ok(value),
+            Err(why) => note(why),
+        }
+    }
+    Err(Failure::refused("nothing was changed: run it again, and answer the question"))
+}
+
 /// Asks for confirmation, and aborts the command unless the answer is yes. Without a terminal, it continues without
 /// asking.
 pub fn confirm(question: impl Display) -> Result<(), Failure> {

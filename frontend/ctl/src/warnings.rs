@@ -1,14 +1,10 @@
-//! Prints the store's warnings about a write or an order, such as assumptions that it made about an ambiguous request.
+//! Prints the store's warnings about a write or an order, such as what it assumed before an upgrade was finished.
 
 use http_api::json::StockWarning;
 use serde::Deserialize;
 use server_kit::text::shown;
 
 use crate::{http::Answer, output::warn};
-
-/// The codes of warnings that are not printed here. `set-stock` and `cancel` print their own versions, which name
-/// the options and commands that help.
-const TOLD_BY_COMMANDS: [&str; 2] = ["count-unclear", "cancellation-unclear"];
 
 #[derive(Deserialize)]
 struct Warned {
@@ -17,7 +13,7 @@ struct Warned {
 
 pub fn print(answer: &Answer) {
     let warnings = answer.json::<Warned>().map(|body| body.warnings).unwrap_or_default();
-    for warning in warnings.iter().filter(|warning| !TOLD_BY_COMMANDS.contains(&&*warning.code)) {
+    for warning in &warnings {
         warn(sentence(warning));
     }
 }
@@ -36,6 +32,8 @@ pub fn sentence(StockWarning { code, detail, time, .. }: &StockWarning) -> Strin
 /// The options or the command that correspond to the request fields which a warning's message names.
 fn command_line(code: &str) -> Option<&'static str> {
     Some(match code {
+        "count-unclear" => "give set-stock --on-shelf, or import --count on-shelf",
+        "cancellation-unclear" => "use add-stock, and give --restock-shipped next time",
         "delivery-unclear" => "give --arrived",
         "return-unclear" => "give --shipped or --unshipped",
         "loss-unclear" => "give --missing yes or no",

@@ -54,14 +54,15 @@ pub struct Buy {
     pub discount: Option<u64>,
     /// Buy the units of this hold (its id or idempotency key) at the held prices. Safe to repeat: the units are bought
     /// only once
-    #[arg(long, value_name = "HOLD", value_parser = key::parse, conflicts_with_all = ["lines", "discount", "customer", "note", "reference", "channel", "key", "location", "no_split"])]
+    #[arg(long, value_name = "HOLD", value_parser = key::parse, conflicts_with_all = ["lines", "discount", "customer", "note", "reference", "channel", "key", "no_split"])]
     pub hold: Option<String>,
     /// Skip the waiting list: buy available units even if other customers are waiting, or the item's sale is paused or
     /// not open yet. With --hold, this also buys a waiting-list entry before its turn. Needs a token with the edit
     /// right
     #[arg(long)]
     pub ahead: bool,
-    /// Record the order as shipped immediately, as for a sale at a till
+    /// Record the order as shipped immediately, as for a sale at a till. If several locations have an item, say with
+    /// --location where its units left, also with --hold
     #[arg(long)]
     pub shipped: bool,
     #[command(flatten)]
@@ -141,19 +142,24 @@ pub struct Return {
     /// everything not yet returned is returned
     #[arg(value_name = "ITEM[xQUANTITY]")]
     pub lines: Vec<ReturnWord>,
-    /// Do not put the returned units back into stock, for example because they are damaged
+    /// Put the returned units back into stock, although a count has found more units than expected since they left:
+    /// that count did not include them. Other returns go back into stock without this option
+    #[arg(long, conflicts_with = "no_restock")]
+    pub restock: bool,
+    /// Do not put the returned units back into stock, because they are damaged, or a count has included them already
     #[arg(long)]
     pub no_restock: bool,
     /// With --no-restock, at a location that has sold more units than it has: yes if the unshipped units were not
-    /// found, no if they are damaged and are removed from the shelf. The default is yes
+    /// found, no if they are damaged and are removed from the shelf. Without this option, you are then asked at a
+    /// terminal, and a script is refused
     #[arg(long, value_name = "yes|no", requires = "no_restock")]
     #[arg(value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     pub missing: Option<bool>,
     /// Return only units that have not been shipped yet
     #[arg(long)]
     pub unshipped: bool,
-    /// Return shipped units before unshipped ones. This is the default, but without the option you are asked at a
-    /// terminal if the order has both
+    /// Return shipped units before unshipped ones. If the return could mean either, and you give neither this nor
+    /// --unshipped, you are asked at a terminal, and a script is refused
     #[arg(long, conflicts_with = "unshipped")]
     pub shipped: bool,
     /// Refuse the return unless exactly this many units of the order have been returned so far. This keeps two people
@@ -189,6 +195,10 @@ pub struct Add {
     /// stock of its own)
     #[arg(long, value_parser = count(), required_unless_present_any = ["tracked", "parts"])]
     pub quantity: Option<u64>,
+    /// --quantity leaves out the sold, unshipped units of a withdrawn item with the same SKU. If there are such units,
+    /// you are otherwise asked at a terminal, and a script is refused
+    #[arg(long)]
+    pub without_withdrawn: bool,
     #[command(flatten)]
     pub profile: ProfileOptions,
     /// Item number of the new item. By default, the next free number
@@ -218,13 +228,27 @@ pub struct SetStock {
     #[arg(long)]
     pub on_shelf: bool,
     /// QUANTITY excludes units that are sold but not yet shipped. If you give neither this nor --on-shelf and there are
-    /// such units, you are asked at a terminal
+    /// such units, you are asked at a terminal, and a script is refused
     #[arg(long, conflicts_with = "on_shelf")]
     pub without_committed: bool,
     /// Refuse the count unless the store still has exactly this many units on the shelf. Give the figure that
     /// catalogctl show printed before you counted
     #[arg(long, value_name = "UNITS", value_parser = count())]
     pub if_on_shelf: Option<u64>,
+    /// Replace the store's figure, whatever it is. This undoes the sales that were made since you counted
+    #[arg(long, conflicts_with_all = ["if_on_hand", "if_on_shelf"])]
+    pub overwrite: bool,
+    /// QUANTITY excludes the sold, unshipped units of a withdrawn item with the same SKU. If there are such units, you
+    /// are otherwise asked at a terminal, and a script is refused
+    #[arg(long)]
+    pub without_withdrawn: bool,
+    /// Also start tracking the item's stock, so that sales are limited to what you counted
+    #[arg(long)]
+    pub track: bool,
+    /// With --track: the count at another location, such as berlin=4. Repeat it for each location where the item has
+    /// units on record. A script also needs --overwrite
+    #[arg(long, value_name = "CODE=UNITS", value_parser = shelf_count, requires_all = ["track", "location"])]
+    pub also: Vec<(String, u64)>,
     /// The code of the location where you counted. Required if the item has units at a location other than main
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,
@@ -232,6 +256,12 @@ pub struct SetStock {
     pub options: CountOptions,
     #[command(flatten)]
     pub key: KeyOption,
+}
+
+fn shelf_count(text: &str) -> Result<(String, u64), String> {
+    let parsed = text.split_once('=').and_then(|(code, units)| Some((code, super::lines::number(units, 0)?)));
+    let (code, units) = parsed.ok_or("write a location and its units, as in berlin=4")?;
+    Ok((location_code(code)?, units))
 }
 
 /// Arguments of `bench`.

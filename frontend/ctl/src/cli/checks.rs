@@ -24,6 +24,9 @@ impl Cli {
                 "an order has at most {MAX_LINES} lines, and this one has {}: place several orders",
                 line_count(lines)
             )),
+            Command::Buy(Buy { hold: Some(_), shipped: false, source, .. }) if source.fields().0.is_some() => {
+                Err("with --hold, --location says where shipped units left: add --shipped, or leave it out".to_owned())
+            }
             Command::Hold(Hold { lines, waiting, .. }) if waiting.wait && line_count(lines) > 1 => {
                 Err("each item has its own waiting list: run hold --wait once for each".to_owned())
             }

@@ -61,8 +61,8 @@ place becomes a hold with the same id, which lasts for --claim-seconds. Buy the 
 pub(super) const CANCEL: &str = "\
 Cancel an order. If it has not reached the store yet, it can never be placed.
 
-This also works if you do not know whether something was bought. If the order was placed, all that is left of it goes back into stock, shipped units too \
-unless you give --restock-shipped no. If the order was not placed, it never will be: a request that is still on its way is refused. A hold with this id ends.
+This also works if you do not know whether something was bought. If the order was placed, all that is left of it goes back into stock. For \
+shipped units, say with --restock-shipped whether they are back on the shelf. If the order was not placed, it never will be: a request that is still on its way is refused. A hold with this id ends.
 
 A text that looks like a mistyped id is refused, unless it is the key of an order or hold.";
 
@@ -76,8 +76,11 @@ pub(super) const SET_STOCK: &str = "\
 Set the stock of an item to what you counted.
 
 Count all units on hand, including those that are held for customers: of 5 counted with 3 held, 2 are on sale. A count below the \
-held units is refused, unless you give --end-holds. Units that were sold between your count and this command are not subtracted. \
-To have the count refused in that case, give --if-on-hand.
+held units is refused, unless you give --end-holds.
+
+A count must not undo the sales that were made meanwhile. At a terminal, you are shown the store's present figure, and \
+asked. A script gives the figure that it saw before counting, with --if-on-hand (or --if-on-shelf for --on-shelf), or \
+else --overwrite.
 
 In a shop with shipments, count the shelf and give --on-shelf: units that are sold and not shipped are subtracted too. If you \
 left those out, give --without-committed. If sold or held units are missing, --accept-shortage records them as owed.";

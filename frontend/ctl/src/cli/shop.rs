@@ -18,10 +18,6 @@ pub struct Shop {
     /// shipment
     #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     pub shipments: Option<bool>,
-    /// Whether to refuse ambiguous stock requests, such as a count that does not say if it includes unshipped units, or
-    /// a return of an item sold at several prices. With no, the store makes an assumption and warns
-    #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
-    pub strict_stock: Option<bool>,
     /// The web page marks an item as low on stock when it has at most this many units available. 5 by default
     #[arg(long, value_name = "UNITS", value_parser = count())]
     pub low_stock: Option<u64>,

@@ -89,7 +89,7 @@ pub struct AddStock {
     #[arg(long)]
     pub promised: bool,
     /// yes if the added units are the arrival of promised (preorder) units, no if they are additional. Without this
-    /// option, you are asked at a terminal if the item has promised units
+    /// option, you are asked at a terminal if the item has promised units, and a script is refused
     #[arg(long, value_name = "yes|no", conflicts_with = "promised", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     pub arrived: Option<bool>,
     /// With --promised and a negative DELTA: also remove promised units that are already sold or held, and record them
@@ -148,7 +148,16 @@ pub enum ShipmentAction {
         reference: String,
     },
     /// Cancel a shipment that was recorded by mistake. Its units count as unshipped and on the shelf again
-    Cancel(Correction),
+    Cancel {
+        #[command(flatten)]
+        which: Correction,
+        /// If a count since the shipment has found more units than expected: yes if that count did not include the
+        /// shipment's units, no if it did or if nobody knows. Without this option, you are then asked at a terminal,
+        /// and a script is refused
+        #[arg(long, value_name = "yes|no")]
+        #[arg(value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
+        restock: Option<bool>,
+    },
 }
 
 #[derive(Debug, Args)]
@@ -184,7 +193,8 @@ pub struct Reallocate {
     #[arg(long)]
     pub no_restock: bool,
     /// With --no-restock, at a location that has sold more units than it has: yes if the written-off units were not
-    /// found, no if they are damaged and are removed from the shelf. The default is yes
+    /// found, no if they are damaged and are removed from the shelf. Without this option, you are then asked at a
+    /// terminal, and a script is refused
     #[arg(long, value_name = "yes|no", requires = "no_restock")]
     #[arg(value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     pub missing: Option<bool>,

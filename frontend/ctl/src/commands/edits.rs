@@ -4,10 +4,15 @@ use std::collections::BTreeSet;
 
 use futures::{StreamExt, stream};
 use http_api::json::{Item, ItemChange};
+use reqwest::Method;
 use serde::Serialize;
 use server_kit::text::first_of;
 
-use super::{Tools, body, effects, items, selection, waiting};
+use super::{
+    Tools,
+    doubts::{self, Draft, Subject},
+    effects, items, selection, waiting,
+};
 use crate::{
     cli::{Change, ItemRef, Withdraw},
     failure::Failure,
@@ -51,8 +56,8 @@ pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
     }
     check(&change, &key, &items)?;
     let places = if effects::concerns_customers(&change) { places_of(&tools.store, &items).await } else { 0 };
-    let request = |number, key: &str| StoreRequest::patch(format!("/v1/items/{number}"), body(&change), key);
-    let changed = selection::send_each(tools, &items, &key, "changed", request).await?.len();
+    let draft = |number, key| draft_of_change(number, &change, key);
+    let changed = selection::send_each(tools, &items, &key, "changed", draft).await?.len();
     let mut holds = 0;
     // A kit always reports no held units, because they are counted under its parts. So any kit may have holds.
     let may_be_held = |item: &Item| item.held > Some(0) || item.is_kit();
@@ -62,6 +67,10 @@ pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
     effects::tell_of_customers(&change, places, holds);
     effects::tell_of_kits(&change, &items);
     tools.out.json_or_line(&serde_json::json!({ "changed": changed }), format_args!("items changed: {changed}"))
+}
+
+fn draft_of_change(item_number: u64, change: &ItemChange, key: Key) -> Draft {
+    Draft::new(Subject::Change, Method::PATCH, format!("/v1/items/{item_number}"), change, key)
 }
 
 fn skip_kits(items: &mut Vec<Item>) {
@@ -74,24 +83,14 @@ fn skip_kits(items: &mut Vec<Item>) {
 
 async fn change_one(tools: &mut Tools, item: &ItemRef, change: &ItemChange, key: &Key) -> Result<(), Failure> {
     let number = tools.number_to_change(item, key).await?;
-    let path = format!("/v1/items/{number}");
-    let is_past = effects::opens_in_the_past(&change.profile());
-    if is_past || change.on_sale == Some(true) {
-        match tools.store.read(StoreRequest::get(format!("{path}?read=linearizable"))).await {
-            Ok(before) => check(change, key, &[before])?,
-            Err(failure) if is_past => return Err(super::lookup::before_write(failure, key)),
-            // Ignore the failed read: a token may be allowed to edit but not to read, and the write reports a missing
-            // item anyway.
-            Err(_) => {}
-        }
+    if effects::opens_in_the_past(&change.profile()) {
+        let before = tools.store.read(StoreRequest::get(format!("/v1/items/{number}?read=linearizable"))).await;
+        check(change, key, &[before.map_err(|failure| super::lookup::before_write(failure, key))?])?;
     }
-    let item: Item = items::write(tools, StoreRequest::patch(path, body(change), &key.text), key).await?.json()?;
+    let item: Item = doubts::write(tools, &mut draft_of_change(number, change, key.clone())).await?.json()?;
     if effects::concerns_customers(change) {
         let places = effects::places(&tools.store, number).await;
         effects::tell_of_customers(change, places, effects::holds(&tools.store, number).await);
-    }
-    if change.tracked == Some(true) {
-        effects::tell_of_committed(&tools.store, number).await;
     }
     effects::tell_of_kits(change, std::slice::from_ref(&item));
     let limit = change.per_customer.as_ref().and_then(|limit| limit.as_ref()?.at_least(1));
@@ -100,8 +99,7 @@ async fn change_one(tools: &mut Tools, item: &ItemRef, change: &ItemChange, key:
 
 fn check(change: &ItemChange, key: &Key, items: &[Item]) -> Result<(), Failure> {
     let profile = change.profile();
-    items.iter().try_for_each(|item| effects::check_opening(&profile, key, Some(item)))?;
-    effects::confirm_free_items(change, items)
+    items.iter().try_for_each(|item| effects::check_opening(&profile, key, Some(item)))
 }
 
 async fn places_of(store: &Store, items: &[Item]) -> u64 {
@@ -195,15 +193,15 @@ pub async fn withdraw(tools: &mut Tools, args: &Withdraw) -> Result<(), Failure>
         customers: Customers,
     }
     let key = args.key.get();
-    let request = |number, key: &str| {
+    let draft = |number: u64, key| {
         let query = args.end_holds.then(|| ("end_holds", "true".to_owned()));
-        StoreRequest::delete(path_with(&format!("/v1/items/{number}"), query), key)
+        Draft::new(Subject::Withdrawal, Method::DELETE, path_with(&format!("/v1/items/{number}"), query), &(), key)
     };
     let mut withdrawn = Vec::new();
     let (item_number, places, answers) = if let Some(item) = args.selection.single() {
         let number = tools.number_to_change(item, &key).await?;
         let places = effects::places(&tools.store, number).await;
-        (Some(number), places, vec![items::write(tools, request(number, &key.text), &key).await?])
+        (Some(number), places, vec![doubts::write(tools, &mut draft(number, key.clone())).await?])
     } else {
         let items = selection::items(tools, &args.selection).await?;
         if args.selection.preview {
@@ -211,7 +209,7 @@ pub async fn withdraw(tools: &mut Tools, args: &Withdraw) -> Result<(), Failure>
         }
         withdrawn.extend(items.iter().map(|item| item.item_number));
         let places = places_of(&tools.store, &items).await;
-        (None, places, selection::send_each(tools, &items, &key, "withdrawn", request).await?)
+        (None, places, selection::send_each(tools, &items, &key, "withdrawn", draft).await?)
     };
     let customers = Customers::of(&answers, places, &withdrawn);
     let revision = answers.iter().filter_map(|answer| answer.revision).max();

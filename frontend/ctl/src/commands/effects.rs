@@ -12,7 +12,6 @@ use crate::{
     http::{Store, StoreRequest, path_with},
     key::Key,
     output::{local_time, note, warn},
-    prompt, stock,
 };
 
 /// Returns the number of entries in an item's waiting list. Returns 0 if the read fails, because the number is only
@@ -91,30 +90,4 @@ pub fn check_opening(patch: &ProfilePatch, key: &Key, item: Option<&Item>) -> Re
         "--opens-at: {} is in the past: give a later time, or use catalogctl open",
         local_time(&rfc3339(at_ms))
     )))
-}
-
-/// Warns if `change` puts items with a price of 0 on sale. At a terminal, it also asks for confirmation.
-pub fn confirm_free_items(change: &ItemChange, items: &[Item]) -> Result<(), Failure> {
-    let is_free =
-        |item: &&Item| change.on_sale == Some(true) && change.cost.is_none() && !item.is_on_sale() && item.cost == 0;
-    let free: Vec<_> = items.iter().filter(is_free).map(|item| item.item_number).collect();
-    if free.is_empty() {
-        return Ok(());
-    }
-    warn(format_args!(
-        "these items have no price, and anybody can buy them for nothing once they are on sale: {}; --price sets one, and --cost 0 \
-         confirms that they are free",
-        server_kit::text::first_of(&free)
-    ));
-    prompt::confirm("put them on sale for nothing?")
-}
-
-/// After stock tracking was switched on for an item with sold but unshipped units, advises the user to count the shelf.
-pub async fn tell_of_committed(store: &Store, item_number: u64) {
-    let stock = stock::read(store, item_number).await.ok().flatten();
-    if let Some((committed @ 1.., on_shelf)) = stock.and_then(|stock| stock.committed.zip(stock.on_shelf)) {
-        note(format_args!(
-            "the store has {on_shelf} on the shelf, with {committed} sold and not shipped: catalogctl set-stock --on-shelf corrects that"
-        ));
-    }
 }

@@ -2,11 +2,12 @@
 
 use http_api::json::{Hold, HoldChange, HoldPage, HoldPurchase, HoldState, NewHold};
 use jiff::tz::TimeZone;
-
+use reqwest::Method;
 use server_kit::{table::Align, text::shown};
 
 use super::{
     Tools, baskets, body,
+    doubts::{self, Draft, Subject},
     listing::{Listed, Listing},
     lookup::Prices,
     orders, waiting,
@@ -16,7 +17,7 @@ use crate::{
     csv::CsvRow,
     failure::Failure,
     http::{RequestError, StoreRequest, path_with},
-    key,
+    key::{self, Key},
 };
 
 pub async fn hold(tools: &mut Tools, hold: &cli::Hold) -> Result<(), Failure> {
@@ -75,10 +76,18 @@ fn state(hold: &Hold) -> HoldState {
     hold.state.unwrap_or(HoldState::Held)
 }
 
-pub async fn buy(tools: &mut Tools, hold: &str, ahead: bool, shipped: bool) -> Result<(), Failure> {
+pub async fn buy(
+    tools: &mut Tools,
+    hold: &str,
+    ahead: bool,
+    shipped: bool,
+    locations: Option<Vec<String>>,
+) -> Result<(), Failure> {
     let path = path_with(&(key::path("/v1/holds", hold) + "/order"), orders::ahead_query(ahead));
-    let request = StoreRequest::post(path, body(&HoldPurchase { shipped: shipped.then_some(true) }), &key::fresh());
-    let answer = tools.write(&request).await.map_err(|mut error| {
+    let purchase = HoldPurchase { shipped: shipped.then_some(true), locations };
+    let mut draft = Draft::new(Subject::Purchase, Method::POST, path, &purchase, Key::fresh());
+    let sent = doubts::send(tools, &mut draft).await;
+    let failed = |mut error: RequestError, _: &Key| {
         if let RequestError::Refused { problem, .. } = &mut error
             && problem.code == "out-of-stock"
             && !ahead
@@ -86,7 +95,8 @@ pub async fn buy(tools: &mut Tools, hold: &str, ahead: bool, shipped: bool) -> R
             problem.detail = format!("the hold has ended, and its units are sold: {}", problem.detail);
         }
         tools.repeatable_failed(error)
-    })?;
+    };
+    let answer = sent.map_err(|stop| stop.into_failure(&draft, failed))?;
     orders::print(tools, &answer.json()?).await
 }
 

@@ -4,13 +4,20 @@ use std::time::Duration;
 
 use http_api::json::{Item, ItemChange, ItemPage, KitPart, LocationStock, NewItem};
 use item_files::{Access, ITEM_FIELDS, ItemField};
+use reqwest::Method;
 use server_kit::{
     table::{Align, Columns},
     text::shown,
 };
 use tokio::time::timeout;
 
-use super::{Tools, body, effects, lookup::Prices, read_query, waiting};
+use super::{
+    Tools, body,
+    doubts::{self, Draft, Subject},
+    effects,
+    lookup::Prices,
+    read_query, waiting,
+};
 use crate::{
     cli::{Add, ItemRef, ListOptions},
     failure::Failure,
@@ -202,7 +209,7 @@ pub async fn set_cost(
 pub fn warn_if_untracked(item: &Item) {
     if !item.is_tracked() {
         warn(format_args!(
-            "item {0} is not tracked, so it never runs out, whatever its stock: to limit sales to the stock, run catalogctl change {0} --tracked yes",
+            "item {0} is not tracked, so it never runs out, whatever its stock: to limit sales to the stock, count it with catalogctl set-stock {0} UNITS --track",
             item.item_number
         ));
     }
@@ -218,13 +225,14 @@ pub async fn add(tools: &mut Tools, new: &Add) -> Result<(), Failure> {
         cost: cost.ok_or_else(|| Failure::usage("the item needs a price: give --price or --cost"))?.into(),
         quantity: Some(new.quantity.unwrap_or(0).into()),
         per_customer: new.per_customer.map(Into::into),
+        without_withdrawn: new.without_withdrawn.then_some(true),
         ..NewItem::default()
     };
     let profile = new.profile.patch();
     effects::check_opening(&profile, &key, None)?;
     waiting::pin_opening(&mut tools.retry, profile.opens_at_ms.flatten());
-    let body = body(&item.with_profile(&profile));
-    let item: Item = write(tools, StoreRequest::post("/v1/items", body, &key.text), &key).await?.json()?;
+    let mut draft = Draft::new(Subject::NewItem, Method::POST, "/v1/items", &item.with_profile(&profile), key);
+    let item: Item = doubts::write(tools, &mut draft).await?.json()?;
     print(tools, &Item { per_customer: new.per_customer, ..item }).await
 }
 

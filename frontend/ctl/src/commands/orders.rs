@@ -1,12 +1,18 @@
 //! `buy`, and the printing of a single order.
 
 use http_api::json::{BasketLine, NewLine, NewOrder, Order, OrderLine, OrderState, Shipment, UnitsToShip};
+use reqwest::Method;
 use server_kit::{
     table::{Align, Columns},
     text::shown,
 };
 
-use super::{Tools, baskets, body, lookup::Prices, reported};
+use super::{
+    Tools, baskets,
+    doubts::{self, Draft, Subject},
+    lookup::Prices,
+    reported,
+};
 use crate::{
     cli::{Buy, BuyerOptions, Charge, SaleLine, SaleWord, sale_lines},
     csv::CsvRow,
@@ -41,9 +47,8 @@ pub fn state(order: &Order) -> OrderState {
 /// Runs `buy` without `--hold`: places a new order.
 pub async fn buy(tools: &mut Tools, args: &Buy) -> Result<(), Failure> {
     let BuyerOptions { customer, note, reference, channel } = args.buyer.clone();
-    let key = &args.key.get();
     let (locations, split) = args.source.fields();
-    let body = body(&NewOrder {
+    let order = NewOrder {
         lines: new_lines(&args.lines)?,
         customer,
         note,
@@ -53,10 +58,11 @@ pub async fn buy(tools: &mut Tools, args: &Buy) -> Result<(), Failure> {
         reference,
         channel,
         discount: args.discount.map(Into::into),
-    });
-    let request =
-        StoreRequest::post(path_with("/v1/orders", ahead_query(args.ahead)), body, &key.text).repeated(key.is_given);
-    let answer = tools.write(&request).await.map_err(|error| not_bought(tools, error, key))?;
+    };
+    let path = path_with("/v1/orders", ahead_query(args.ahead));
+    let mut draft = Draft::new(Subject::Purchase, Method::POST, path, &order, args.key.get());
+    let sent = doubts::send(tools, &mut draft).await;
+    let answer = sent.map_err(|stop| stop.into_failure(&draft, |error, key| not_bought(tools, error, key)))?;
     print(tools, &answer.json()?).await
 }
 

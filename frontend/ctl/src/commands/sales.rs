@@ -111,14 +111,14 @@ fn caption(report: &SalesReport) -> String {
     format!("sales from {} to {}, time zone {}", shown(&report.from, false), shown(&report.to, true), report.zone)
 }
 
-/// Formats a sales report as a table. The columns for discounts, refunds and corrections appear only if the report has
-/// such amounts.
+/// Formats a sales report as a table. The columns for discounts, refunds, corrections and unmatched lines appear only if
+/// the report has such amounts.
 fn table(report: &SalesReport, prices: Prices) -> String {
     let rows = report.rows.iter().map(|row| {
         let name = row.item_number.map(|number| number.to_string()).or_else(|| period_of(row).map(Into::into));
         let title = row.options.added_to(row.title.as_deref().unwrap_or_default());
-        let &SalesRow { sold, returned, net, refunded, corrected, discounted, .. } = row;
-        let sums = SalesTotals { sold, returned, net, refunded, corrected, discounted };
+        let &SalesRow { sold, returned, net, refunded, corrected, discounted, unmatched, .. } = row;
+        let sums = SalesTotals { sold, returned, net, refunded, corrected, discounted, unmatched };
         cells(&name.unwrap_or_default(), &sums, &title, prices)
     });
     let remark = if report.more { "(with the items that are not listed)" } else { "" };
@@ -129,20 +129,23 @@ fn table(report: &SalesReport, prices: Prices) -> String {
         SalesGrouping::Item => ["ITEM", "TITLE"],
     };
     let [name, title] = texts.map(|heading| (heading, Align::Left));
-    let [sold, returned, refunded, corrected, net, amount, discounts] =
-        ["SOLD", "RETURNED", "REFUNDED", "CORRECTED", "NET", "AMOUNT", "DISCOUNTS"].map(|text| (text, Align::Right));
-    let columns = [name, sold, amount, returned, amount, refunded, corrected, net, amount, discounts, title];
+    let [sold, returned, refunded, corrected, net, amount, discounts, unmatched] =
+        ["SOLD", "RETURNED", "REFUNDED", "CORRECTED", "NET", "AMOUNT", "DISCOUNTS", "UNMATCHED"]
+            .map(|text| (text, Align::Right));
+    let columns = [name, sold, amount, returned, amount, refunded, corrected, net, amount, discounts, unmatched, title];
     let total = &report.total;
     let unused = [
         total.refunded.is_none().then_some(refunded),
         total.corrected.is_none().then_some(corrected),
         total.discounted.is_none().then_some(discounts),
+        total.unmatched.is_none().then_some(unmatched),
     ];
     let hidden = Vec::from_iter(unused.into_iter().flatten());
     match hidden.len() {
         0 => Columns::new(columns).part(&rows),
-        1 => table_without::<10>(&hidden, columns, &rows),
-        2 => table_without::<9>(&hidden, columns, &rows),
+        1 => table_without::<11>(&hidden, columns, &rows),
+        2 => table_without::<10>(&hidden, columns, &rows),
+        3 => table_without::<9>(&hidden, columns, &rows),
         _ => table_without::<8>(&hidden, columns, &rows),
     }
 }
@@ -151,7 +154,7 @@ fn period_of(row: &SalesRow) -> Option<&str> {
     row.day.as_deref().or(row.month.as_deref())
 }
 
-fn cells(name: &str, sums: &SalesTotals, title: &str, prices: Prices) -> [String; 11] {
+fn cells(name: &str, sums: &SalesTotals, title: &str, prices: Prices) -> [String; 12] {
     [
         name.to_owned(),
         sums.sold.units.to_string(),
@@ -163,6 +166,7 @@ fn cells(name: &str, sums: &SalesTotals, title: &str, prices: Prices) -> [String
         sums.net.units.to_string(),
         prices.format_sum(sums.net.amount),
         prices.format_sum(sums.discounted.map_or(0, |discounts| discounts.amount)),
+        prices.format_sum(sums.unmatched.map_or(0, |lines| lines.amount)),
         title.to_owned(),
     ]
 }
@@ -170,8 +174,8 @@ fn cells(name: &str, sums: &SalesTotals, title: &str, prices: Prices) -> [String
 /// Formats the table without the `hidden` columns. `N` must be the number of remaining columns.
 fn table_without<const N: usize>(
     hidden: &[(&str, Align)],
-    columns: [(&str, Align); 11],
-    rows: &[[String; 11]],
+    columns: [(&str, Align); 12],
+    rows: &[[String; 12]],
 ) -> String {
     let shown: Vec<_> = (0..columns.len()).filter(|at| !hidden.contains(&columns[*at])).collect();
     let shown: [usize; N] = shown.try_into().expect("N columns are left");
@@ -187,14 +191,14 @@ fn csv_header(report: &SalesReport) -> CsvRow {
     };
     CsvRow::header(&format!(
         "{first},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency{last},\
-         refunded_amount,corrected_amount,discounted_amount"
+         refunded_amount,corrected_amount,discounted_amount,unmatched_amount"
     ))
 }
 
 /// Returns the CSV rows of a sales report. There is no row for the total, because it would double the sum of each
 /// column.
 fn csv_rows(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow> {
-    report.rows.iter().map(move |row| {
+    let rows = report.rows.iter().map(move |row| {
         let mut cells = match row.item_number {
             Some(number) => CsvRow::default().number(number).text(row.sku.as_deref()).text(row.title.as_deref()),
             None => CsvRow::default().text(period_of(row)),
@@ -209,5 +213,18 @@ fn csv_rows(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow
             .number(prices.decimal(row.refunded.map_or(0, |refunds| refunds.amount)))
             .number(prices.decimal(row.corrected.map_or(0, |corrections| corrections.amount)))
             .number(prices.decimal(discounted))
-    })
+            .number(prices.decimal(row.unmatched.map_or(0, |lines| lines.amount)))
+    });
+    let unmatched = report.total.unmatched.filter(|_| report.by == SalesGrouping::Item);
+    rows.chain(unmatched.map(|lines| unmatched_row(lines.amount, prices)))
+}
+
+/// Returns the last CSV row of a report by item, for the amount that belongs to no item.
+fn unmatched_row(amount: i128, prices: Prices) -> CsvRow {
+    let zero = prices.decimal(0);
+    let mut cells = CsvRow::default().text(None).text(None).text("(lines that match no item)");
+    for _sum in ["sold", "returned", "net"] {
+        cells = cells.number(0).number(&zero);
+    }
+    cells.text(prices.code()).text(None).number(&zero).number(&zero).number(&zero).number(prices.decimal(amount))
 }

@@ -7,15 +7,18 @@ use http_api::json::Item;
 use item_files::{Options, Outline, RawSheet, Sheet, find_items};
 use server_kit::text::shown;
 
-use super::Tools;
+use super::{
+    Tools,
+    doubts::{self, Draft, Stop},
+};
 use crate::{
     advice,
     cli::{ItemRef, Selection},
     failure::Failure,
-    http::{Answer, RequestError, StoreRequest},
+    http::{Answer, RequestError},
     import::{listing, plan, source::Source},
     key::{self, Key},
-    output::{bar, warn},
+    output::{bar, note, warn},
     warnings,
 };
 
@@ -111,25 +114,29 @@ pub fn preview(tools: &mut Tools, items: &[Item], verb: &str) -> Result<(), Fail
 }
 
 /// Sends one request for each item, with an idempotency key derived from `key` and the item number. Continues after
-/// refusals, but stops if the store does not respond or denies access.
+/// refusals, but stops if the store does not respond or denies access. At a terminal, it then asks about each unclear
+/// request, until a question gets no answer.
 pub async fn send_each(
     tools: &mut Tools,
     items: &[Item],
     key: &Key,
     verb: &str,
-    request: impl Fn(u64, &str) -> StoreRequest,
+    draft: impl Fn(u64, Key) -> Draft,
 ) -> Result<Vec<Answer>, Failure> {
     let progress = bar(items.len() as u64, verb);
     let store = &tools.store;
     let id = key::order_id(&key.text);
+    let draft =
+        |number: u64| draft(number, Key { text: format!("{id}.{number}"), is_given: key.is_given }).part_of(key);
+    let so_far = |done: usize| format!("; at least {done} of {} items are {verb}", items.len());
     let send = |item: &Item| {
         let number = item.item_number;
-        let request = request(item.item_number, &format!("{id}.{}", item.item_number));
-        async move { (number, store.send(&request.repeated(key.is_given)).await) }
+        let request = draft(number).request();
+        async move { (number, store.send(&request).await) }
     };
     let mut results = stream::iter(items).map(send).buffered(CONCURRENT_REQUESTS);
     let mut answers = Vec::new();
-    let mut refusals = Vec::new();
+    let mut problems = Vec::new();
     while let Some((number, result)) = results.next().await {
         progress.inc(1);
         match result {
@@ -137,18 +144,41 @@ pub async fn send_each(
                 progress.suspend(|| warnings::print(&answer));
                 answers.push(answer);
             }
-            Err(RequestError::Refused { problem, .. }) if !problem.is_denied() => {
-                refusals.push(format!("\nitem {number}: {}", advice::of(&problem)));
-            }
+            Err(RequestError::Refused { problem, .. }) if !problem.is_denied() => problems.push((number, problem)),
             Err(error) => {
                 progress.finish_and_clear();
-                let done = format!("; at least {} of {} items are {verb}", answers.len(), items.len());
-                return Err(tools.write_failed(error, key).and(done));
+                return Err(tools.write_failed(error, key).and(so_far(answers.len())));
             }
         }
     }
     progress.finish_and_clear();
     drop(results);
+
+    let mut refusals = Vec::new();
+    let mut is_asking = true;
+    for (number, mut problem) in problems {
+        let mut draft = draft(number);
+        if is_asking && doubts::can_ask_about(&draft, &problem) {
+            match doubts::send(tools, &mut draft).await {
+                Ok(answer) => {
+                    answers.push(answer);
+                    // Other items may still be refused, and that is a definite outcome.
+                    tools.has_written = false;
+                    continue;
+                }
+                Err(Stop::Request(RequestError::Refused { problem: last, .. })) if !last.is_denied() => problem = last,
+                Err(Stop::Person(_)) => {
+                    note("no more questions are asked");
+                    is_asking = false;
+                }
+                Err(stop) => {
+                    let failure = stop.into_failure(&draft, |error, key| tools.write_failed(error, key));
+                    return Err(failure.and(so_far(answers.len())));
+                }
+            }
+        }
+        refusals.push(format!("\nitem {number}: {}", advice::of(&problem)));
+    }
     if refusals.is_empty() {
         tools.has_written = true;
         return Ok(answers);

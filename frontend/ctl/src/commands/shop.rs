@@ -1,9 +1,15 @@
 //! `shop` and `currency`.
 
 use http_api::json::{ItemPage, OrderPage, Shop, ShopChange};
+use reqwest::Method;
 use server_kit::text::shown;
 
-use super::{Tools, body, lookup::Prices, retention};
+use super::{
+    Tools,
+    doubts::{self, Draft, Subject},
+    lookup::Prices,
+    retention,
+};
 use crate::{
     cli::{self, NewCurrency},
     failure::Failure,
@@ -22,19 +28,15 @@ pub async fn shop(tools: &mut Tools, args: cli::Shop) -> Result<(), Failure> {
     }
     let change = ShopChange {
         name: args.name.map(|name| Some(name).filter(|name| !name.is_empty())),
-        currency: None,
         shipments: args.shipments,
-        strict_stock: args.strict_stock,
         low_stock: args.low_stock.map(|units| Some(units.into())),
         erase_after_days: args.erase_after_days.map(|to| to.0.map(|days| u64::from(days).into())),
         confirm_erasure: days.map(|_| true),
+        ..ShopChange::default()
     };
-    let shop = read_or_change(tools, &change, &args.key.get()).await?;
+    let shop = read_or_change(tools, &change, args.key.get()).await?;
     if days.is_some() {
         note("the store erases in the background: catalogctl retention shows how far it is");
-    }
-    if args.shipments == Some(true) && args.strict_stock.or(shop.strict_stock).is_none() {
-        note("--strict-stock yes refuses the counts and cancellations that could sell a unit twice");
     }
     if tools.out.is_json() {
         return tools.out.json(&shop);
@@ -46,14 +48,14 @@ pub async fn shop(tools: &mut Tools, args: cli::Shop) -> Result<(), Failure> {
     if let Some(days) = shop.erase_after_days {
         tools.out.line(format_args!("erasure   after {}", many(days.into(), "day")))?;
     }
-    shop.shipments.map_or(Ok(()), |_| tools.out.line("shipments yes"))?;
-    shop.strict_stock.map_or(Ok(()), |_| tools.out.line("strict    yes"))
+    shop.shipments.map_or(Ok(()), |_| tools.out.line("shipments yes"))
 }
 
-pub async fn currency(tools: &mut Tools, new: Option<NewCurrency>, key: &Key) -> Result<(), Failure> {
+pub async fn currency(tools: &mut Tools, new: Option<NewCurrency>, keep_prices: bool, key: Key) -> Result<(), Failure> {
     let currency = new.map(|new| new.0.map(|currency| currency.to_string()));
     let before = if new.is_some() { tools.shop(true).await.ok() } else { None };
-    let shop = read_or_change(tools, &ShopChange { currency, ..ShopChange::default() }, key).await?;
+    let change = ShopChange { currency, keep_prices: keep_prices.then_some(true), ..ShopChange::default() };
+    let shop = read_or_change(tools, &change, key).await?;
     if let Some(before) = before.filter(|before| before.currency != shop.currency) {
         warn_of_orders(tools, &before, &shop).await;
     }
@@ -95,9 +97,9 @@ async fn warn_of_orders(tools: &Tools, before: &Shop, now: &Shop) {
     }
 }
 
-async fn read_or_change(tools: &mut Tools, change: &ShopChange, key: &Key) -> Result<Shop, Failure> {
+async fn read_or_change(tools: &mut Tools, change: &ShopChange, key: Key) -> Result<Shop, Failure> {
     if *change == ShopChange::default() {
         return tools.shop(false).await;
     }
-    super::items::write(tools, StoreRequest::patch("/v1/shop", body(change), &key.text), key).await?.json()
+    doubts::write(tools, &mut Draft::new(Subject::Shop, Method::PATCH, "/v1/shop", change, key)).await?.json()
 }

@@ -1,79 +1,99 @@
 //! `set-stock`: sets the units on hand to what was counted.
 
-use http_api::json::{Counted, Item, ItemPage, Stock, StockBatch, StockCount, StockRow, StockWarning};
+use http_api::json::{Counted, Item, ItemPage, Stock, StockBatch, StockCount, StockRow};
+use reqwest::Method;
 use serde::Serialize;
 
-use super::{Tools, body, items};
+use super::{
+    Tools,
+    doubts::{self, Draft, Subject},
+    items,
+};
 use crate::{
     cli::{ItemRef, SetStock},
     failure::Failure,
     http::StoreRequest,
-    key,
-    output::warn,
     problem::Problem,
-    prompt, stock,
+    stock,
 };
 
-const COUNT_AGAIN: &str = "if your count includes those, run it again with --on-shelf";
-
 pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure> {
-    let key = args.key.get();
-    let meaning = includes_committed(tools, args).await?;
-    let is_shelf = meaning == Some(true);
-    let is_clear = meaning.is_some();
-    let count = StockCount {
-        accept_shortage: args.options.accept_shortage.then_some(true),
-        on_hand: (!is_shelf).then(|| args.quantity.into()),
-        without_committed: (meaning == Some(false)).then_some(true),
-        on_shelf: is_shelf.then(|| args.quantity.into()),
-        if_on_shelf: args.if_on_shelf.map(Into::into),
-        location: args.location.clone(),
-        if_on_hand: args.if_on_hand.map(Into::into),
-        end_holds: args.options.end_holds.then_some(true),
-        reason: args.options.reason.clone(),
-    };
-    let item_number = match &args.item {
-        ItemRef::Number(number) => *number,
-        ItemRef::Sku(sku) => {
-            let counted = set_by_sku(tools, sku, count, &key).await?;
-            let Some(item) = read_item(tools, &args.item).await? else {
-                return print_unread(tools, &counted, is_clear || !is_unclear(&counted.warnings));
-            };
-            warn_if_committed(&item, args, is_clear);
-            return print(tools, &item, counted.ended_holds).await;
-        }
-    };
-    let path = format!("/v1/items/{item_number}");
-    let request = StoreRequest::put(format!("{path}/stock"), body(&count), &key.text).repeated(key.is_given);
-    let counted: Stock = tools.write(&request).await.map_err(|error| tools.write_failed(error, &key))?.json()?;
-    let request = StoreRequest::get(path).not_before(counted.revision);
-    let Some(item) = tools.store.read_unless::<Item>(request, Problem::is_denied).await? else {
-        return print_unread(tools, &counted, is_clear || !is_unclear(&counted.warnings));
-    };
-    let mut item = item.with_stock(counted.clone());
-    if counted.committed.is_none() && tools.shop(false).await.is_ok_and(|shop| shop.shipments.is_some()) {
-        item.committed = stock::read(&tools.store, item_number).await.ok().flatten().and_then(|stock| stock.committed);
+    match args.item {
+        ItemRef::Number(item_number) if !args.track => count_one(tools, item_number, args).await,
+        _ => count_in_batch(tools, args).await,
     }
-    warn_if_committed(&item, args, is_clear);
-    print(tools, &item, counted.ended_holds.unwrap_or(0)).await
 }
 
-/// Sends a stock count that names the item by SKU. The SKU is not resolved to a number first, so a retry sends the same
-/// request even if the SKU has moved to another item.
-async fn set_by_sku(tools: &mut Tools, sku: &str, count: StockCount, key: &key::Key) -> Result<Counted, Failure> {
-    let StockCount { end_holds, accept_shortage, reason, .. } = count;
-    let row = StockRow {
-        sku: Some(sku.to_owned()),
-        on_hand: count.on_hand,
-        on_shelf: count.on_shelf,
-        if_on_hand: count.if_on_hand,
-        if_on_shelf: count.if_on_shelf,
-        location: count.location,
-        without_committed: count.without_committed,
+/// Returns a count of `quantity` units that means what the options say. It has no condition.
+fn row(args: &SetStock, location: Option<&String>, quantity: u64) -> StockRow {
+    let (item_number, sku) = args.item.fields();
+    StockRow {
+        item_number,
+        sku,
+        location: location.cloned(),
+        on_hand: (!args.on_shelf).then(|| quantity.into()),
+        on_shelf: args.on_shelf.then(|| quantity.into()),
+        without_committed: args.without_committed.then_some(true),
+        without_withdrawn: args.without_withdrawn.then_some(true),
+        overwrite: args.overwrite.then_some(true),
+        tracked: args.track.then_some(true),
         ..StockRow::default()
+    }
+}
+
+async fn count_one(tools: &mut Tools, item_number: u64, args: &SetStock) -> Result<(), Failure> {
+    let row = row(args, args.location.as_ref(), args.quantity);
+    let count = StockCount {
+        on_hand: row.on_hand,
+        on_shelf: row.on_shelf,
+        location: row.location,
+        without_committed: row.without_committed,
+        without_withdrawn: row.without_withdrawn,
+        overwrite: row.overwrite,
+        tracked: row.tracked,
+        if_on_hand: args.if_on_hand.map(Into::into),
+        if_on_shelf: args.if_on_shelf.map(Into::into),
+        end_holds: args.options.end_holds.then_some(true),
+        accept_shortage: args.options.accept_shortage.then_some(true),
+        reason: args.options.reason.clone(),
     };
-    let body = body(&StockBatch { counts: vec![row], end_holds, accept_shortage, reason });
-    items::write(tools, StoreRequest::post("/v1/stock:batch", body, &key.text), key).await?.json()
+    let path = format!("/v1/items/{item_number}");
+    let mut draft = Draft::new(Subject::Count, Method::PUT, format!("{path}/stock"), &count, args.key.get());
+    let counted: Stock = doubts::write(tools, &mut draft).await?.json()?;
+    let request = StoreRequest::get(path).not_before(counted.revision);
+    let Some(item) = tools.store.read_unless::<Item>(request, Problem::is_denied).await? else {
+        return print_unread(tools, &counted);
+    };
+    let ended_holds = counted.ended_holds.unwrap_or(0);
+    print(tools, &item.with_stock(counted), ended_holds).await
+}
+
+/// Sends the count as a batch, which can have several shelves, and can name the item by SKU. The SKU is not resolved to
+/// a number first, so a retry sends the same request even if the SKU has moved to another item.
+async fn count_in_batch(tools: &mut Tools, args: &SetStock) -> Result<(), Failure> {
+    let first = StockRow {
+        if_on_hand: args.if_on_hand.map(Into::into),
+        if_on_shelf: args.if_on_shelf.map(Into::into),
+        ..row(args, args.location.as_ref(), args.quantity)
+    };
+    let others = args.also.iter().map(|(location, quantity)| row(args, Some(location), *quantity));
+    let batch = StockBatch {
+        counts: [first].into_iter().chain(others).collect(),
+        end_holds: args.options.end_holds.then_some(true),
+        accept_shortage: args.options.accept_shortage.then_some(true),
+        reason: args.options.reason.clone(),
+        overwrite: None,
+    };
+    let key = args.key.get();
+    let mut draft = Draft::new(Subject::Count, Method::POST, "/v1/stock:batch", &batch, key.clone());
+    if !args.also.is_empty() {
+        draft = draft.part_of(&key);
+    }
+    let counted: Counted = doubts::write(tools, &mut draft).await?.json()?;
+    match read_item(tools, &args.item).await? {
+        Some(item) => print(tools, &item, counted.ended_holds).await,
+        None => print_unread(tools, &counted),
+    }
 }
 
 /// Reads an item together with its current stock. Returns `None` if the token may not read items.
@@ -87,40 +107,8 @@ async fn read_item(tools: &Tools, item: &ItemRef) -> Result<Option<Item>, Failur
     Ok(Some(item.with_stock(now)))
 }
 
-/// Whether the counted quantity includes units that are sold but not shipped, according to the options or the user's
-/// answer to a prompt. `None` if neither says.
-async fn includes_committed(tools: &mut Tools, args: &SetStock) -> Result<Option<bool>, Failure> {
-    if args.on_shelf || args.without_committed {
-        return Ok(Some(args.on_shelf));
-    }
-    let item = if prompt::can_ask() { read_item(tools, &args.item).await? } else { None };
-    let Some(units) = item.and_then(|item| committed(&item, args)) else { return Ok(None) };
-    let answer = prompt::yes_or_no(format_args!("{units} are sold and not shipped: does your count include them?"))?;
-    tools.retry.add_flag(if answer { "--on-shelf" } else { "--without-committed" });
-    Ok(Some(answer))
-}
-
-/// Returns the number of sold but unshipped units at the counted location, or `None` if there are none.
-fn committed(item: &Item, args: &SetStock) -> Option<u64> {
-    let there = item.locations.iter().find(|there| Some(&there.location) == args.location.as_ref());
-    there.map_or(item.committed, |there| there.committed).filter(|units| *units > 0)
-}
-
-fn warn_if_committed(item: &Item, args: &SetStock, is_clear: bool) {
-    if !is_clear && let Some(units) = committed(item, args) {
-        warn(format_args!("units that are sold and not shipped: {units}; {COUNT_AGAIN}"));
-    }
-}
-
-fn is_unclear(warnings: &[StockWarning]) -> bool {
-    warnings.iter().any(|warning| warning.code == "count-unclear")
-}
-
 /// Prints the result of a count from the write's response alone, for a token that may not read the item.
-fn print_unread(tools: &mut Tools, response: &impl Serialize, is_clear: bool) -> Result<(), Failure> {
-    if !is_clear {
-        warn(format_args!("some units are sold and not shipped; {COUNT_AGAIN}"));
-    }
+fn print_unread(tools: &mut Tools, response: &impl Serialize) -> Result<(), Failure> {
     tools.out.json_or_line(response, "the count is saved")
 }
 

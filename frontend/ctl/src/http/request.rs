@@ -53,6 +53,11 @@ impl StoreRequest {
         Self::new(Method::GET, path, None)
     }
 
+    /// A write with any method, and a JSON body if it has one.
+    pub fn write(method: Method, path: impl Into<String>, json: Option<Vec<u8>>, key: &str) -> Self {
+        Self { body: json.map(Into::into), ..Self::new(method, path, Some(key)) }
+    }
+
     /// A POST with a JSON body.
     pub fn post(path: impl Into<String>, json: impl Into<Bytes>, key: &str) -> Self {
         Self { body: Some(json.into()), ..Self::new(Method::POST, path, Some(key)) }

@@ -10,18 +10,12 @@ fn store_after(lines: &[&str]) -> FakeStore {
     store
 }
 
-const ONE_OF_TWO_OWED: [&str; 4] =
-    ["shop --shipments yes", "buy 1 --key ada", "buy 1 --key bob", "set-stock 1 1 --on-shelf --accept-shortage"];
-
-#[test]
-fn a_return_can_say_whether_its_units_are_missing_or_damaged() {
-    for (option, on_shelf, is_unclear) in [("", 1, true), (" --missing yes", 1, false), (" --missing no", 0, false)] {
-        let store = store_after(&ONE_OF_TWO_OWED);
-        let said = run(&store, &format!("return ada --unshipped --no-restock{option}")).expect(0).err;
-        assert_eq!(said.contains("give --missing yes or no"), is_unclear, "{said}");
-        assert_eq!(run(&store, "show 1 -o json").expect(0).json()[0]["on_shelf"], on_shelf, "{option}");
-    }
-}
+const ONE_OF_TWO_OWED: [&str; 4] = [
+    "shop --shipments yes",
+    "buy 1 --key ada",
+    "buy 1 --key bob",
+    "set-stock 1 1 --on-shelf --accept-shortage --overwrite",
+];
 
 #[test]
 fn a_withdrawal_warns_of_waiting_orders_and_of_its_kits() {
@@ -32,10 +26,12 @@ fn a_withdrawal_warns_of_waiting_orders_and_of_its_kits() {
 }
 
 #[test]
-fn tracking_again_asks_for_a_count_of_one_item_and_of_several() {
+fn tracking_again_needs_a_count_of_one_item_and_of_several() {
     let store = store_after(&["change 1 2 3 --tracked no", "buy 1 2 3"]);
-    run(&store, "change 1 --tracked yes").expect(0).says("item 1 is tracked again");
-    run(&store, "change 2 3 --tracked yes").expect(0).says("item 2 is tracked again").says("item 3 is tracked again");
+    run(&store, "change 1 --tracked yes").expect(1).says("--track");
+    run(&store, "change 2 3 --tracked yes").expect(1).says("\nitem 2: ").says("\nitem 3: ").says("--track");
+    run(&store, "set-stock 1 2 --track --overwrite").expect(0);
+    run(&store, "buy 1x3").expect(1).says("2 left");
 }
 
 #[test]

@@ -55,8 +55,7 @@ fn amounts_stay_exact_from_the_hold_to_the_reports() {
             ("buy 1 --discount 6", 1, "cost only 5 in minor units"),
             ("hold 1x3 total=1100 id=a 1 unit-cost=0 id==gift --discount 100 --key o", 0, "discount: €1.00"),
             ("buy --hold o", 0, "a 1 3 €10.00 - Title 1 (list price €0.05, discount €1.00) =gift 1 1 €0.00"),
-            ("return o 1", 0, "give line:ID next time"),
-            ("shop --strict-stock yes", 0, "strict"),
+            ("return o line:a", 0, "1 returned"),
             ("return o 1", 1, "give line:ID in place of the item"),
             ("return o line:b", 1, "see catalogctl orders"),
             ("return o line:a line:=gift", 0, "returned total: €6.67"),
@@ -84,7 +83,7 @@ fn a_refund_is_in_the_currency_of_its_order_and_is_recorded_once() {
             ("buy 1x100 --key o", 0, "total 500"),
             ("refund o --price 2", 1, "the order has none"),
             ("currency EUR", 0, "EUR"),
-            ("currency JPY", 0, "JPY"),
+            ("currency JPY --keep-prices", 0, "JPY"),
         ],
     );
     store.reply_with([Reply::ServeReads, Reply::LoseAnswer]);

@@ -82,6 +82,21 @@ fn corrections_and_exchanges_add_up_in_all_reports() {
     }
 }
 
+#[test]
+fn the_amount_of_unmatched_lines_is_beside_the_total_in_each_format() {
+    let store = shop();
+    run(&store, "buy 1").expect(0);
+    assert!(!run(&store, SALES).expect(0).out.contains("UNMATCHED"));
+    run(&store, "channel report etsy 1 sku:GONE x2@3500 --order-version 1").expect(0);
+    let by_item = format!("{SALES} --by item");
+    for report in [SALES, &by_item] {
+        play(&store, &[(report, 0, "AMOUNT UNMATCHED"), (report, 0, "total 1 €0.05 0 €0.00 1 €0.05 €70.00")]);
+        assert_eq!(run(&store, &format!("{report} -o json")).json()[0]["total"]["unmatched"]["amount"], 7000);
+    }
+    assert_eq!(columns(&store, SALES, "net_amount,unmatched_amount"), ["0.05,70.00"]);
+    assert_eq!(columns(&store, &by_item, "item_number,net_amount,unmatched_amount"), [",0.00,70.00", "1,0.05,0.00"]);
+}
+
 #[track_caller]
 fn assert_orders_add_up(store: &FakeStore, channel: &str) {
     let cents = |line: &str, name: &str| -> i64 {
@@ -114,10 +129,10 @@ fn kept_units_are_shown_with_their_warning_until_a_version_frees_them() {
 #[test]
 fn a_stored_warning_does_not_make_a_cancellation_unclear() {
     let store = shop();
-    for line in ["buy 1x3 --key ada", "ship ada 1x2", "set-stock 1 100 --on-shelf"] {
+    for line in ["buy 1x3 --key ada", "ship ada 1x2", "set-stock 1 100 --on-shelf --overwrite"] {
         run(&store, line).expect(0);
     }
-    run(&store, "return ada 1x2 --shipped").expect(0).says("counted-since");
+    run(&store, "return ada 1x2 --shipped --restock").expect(0).says("counted-since");
     let cancelled = run(&store, "cancel ada").expect(0).says("counted-since");
     assert!(!cancelled.err.contains("count as back in stock"), "{cancelled:?}");
 }

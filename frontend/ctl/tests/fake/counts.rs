@@ -46,7 +46,7 @@ fn an_import_sets_stock_if_asked_to() {
 fn a_count_includes_held_units() {
     let store = FakeStore::open(5);
     run(&store, "hold 1x3 5x3 --key ada").expect(0);
-    run(&store, "set-stock 1 5 --reason inventory")
+    run(&store, "set-stock 1 5 --if-on-hand 100 --reason inventory")
         .expect(0)
         .prints("quantity  2\n")
         .prints("held      3\non hand   5\n");
@@ -68,7 +68,7 @@ fn a_count_below_the_held_units_ends_holds_only_if_asked_to() {
     run(&store, "hold 1x3 --key newer").expect(0);
     run(&store, "set-stock 1 3").expect(1).says("5 units are held, more than the 3 counted").says("--end-holds");
     assert_eq!(store.state().stock(1), (95, 5, None));
-    let printed = run(&store, "set-stock 1 3 --end-holds -o json").expect(0).json().remove(0);
+    let printed = run(&store, "set-stock 1 3 --if-on-hand 100 --end-holds -o json").expect(0).json().remove(0);
     assert_eq!(
         ["item_number", "quantity", "held", "ended_holds"].map(|name| printed[name].as_u64()),
         [1, 1, 2, 1].map(Some)
@@ -102,9 +102,9 @@ fn a_refused_import_reports_its_finished_counts_and_continues() {
 fn a_count_whose_response_is_lost_is_applied_once() {
     let store = FakeStore::open(3);
     store.reply_with([Reply::LoseAnswer, OUTAGE]);
-    run(&store, "set-stock 1 10").expect(4).says("--key");
+    run(&store, "set-stock 1 10 --overwrite").expect(4).says("--key");
     store.state().sell(1, 1);
-    run(&store, &format!("set-stock 1 10 --key {}", store.keys()[0])).expect(0);
+    run(&store, &format!("set-stock 1 10 --overwrite --key {}", store.keys()[0])).expect(0);
     assert_eq!(store.state().item(1).quantity, 9);
 
     let (_folder, file) = counted(3);

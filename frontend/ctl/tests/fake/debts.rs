@@ -13,7 +13,7 @@ fn indebted(taking: &str) -> FakeStore {
         "currency EUR",
         "shop --shipments yes",
         taking,
-        "set-stock 1 0 --on-shelf --accept-shortage",
+        "set-stock 1 0 --on-shelf --accept-shortage --overwrite",
         "location add north",
         "location add south",
         "location add van --sells never",

@@ -43,11 +43,11 @@ fn places_and_holds_are_counted() {
 }
 
 #[test]
-fn an_untracked_count_and_a_free_item_get_a_warning() {
+fn an_untracked_count_gets_a_warning_and_a_stated_zero_is_a_price() {
     let store = FakeStore::open(1);
     run(&store, "change 1 --tracked no --on-sale no --cost 0").expect(0);
-    run(&store, "set-stock 1 2").expect(0).says("--tracked yes");
-    run(&store, "change 1 --on-sale yes").expect(0).says("no price");
+    run(&store, "set-stock 1 2 --overwrite").expect(0).says("UNITS --track");
+    run(&store, "change 1 --on-sale yes").expect(0);
 }
 
 #[test]
@@ -59,6 +59,6 @@ fn an_import_counts_the_prices_that_it_changes_and_checks_their_currency() {
     run(&store, "set-cost 2 7").expect(0);
     import(&export).expect(0).says("that change: 1");
     import("item_number,price\n1,5\n2,8\n3,9\n").expect(0).says("that change: 2");
-    run(&store, "currency EUR").expect(0);
+    run(&store, "currency EUR --keep-prices").expect(0);
     import(&export).expect(1).says("JPY");
 }

@@ -12,7 +12,7 @@ const HEADER: &str = "item_number,title,topic,cost,quantity,held,per_customer\n"
 #[test]
 fn an_export_under_holds_restores_all_units_and_the_limit() {
     let store = FakeStore::open(1001);
-    for line in ["set-stock 1001 5", "limit 1001 4", "hold 1001x3 --customer ada --key ada"] {
+    for line in ["set-stock 1001 5 --overwrite", "limit 1001 4", "hold 1001x3 --customer ada --key ada"] {
         run(&store, line).expect(0);
     }
     let csv = run(&store, "export").expect(0).out;

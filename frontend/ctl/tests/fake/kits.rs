@@ -28,7 +28,7 @@ fn a_kit_is_picked_shipped_and_returned_as_its_parts() {
     assert_eq!(columns(&store, "holds --item 3", "line,kit,quantity"), ["1,3,12", "1,3,2", "2,,1"]);
     play(&store, &[("buy --hold o", 0, "to ship: 1x13 2x2"), ("ship o 3", 0, "to ship: 1x7 2x1")]);
     for what in ["3", "line:1", "line:1 part=sku:CAN"] {
-        at_terminal(&store, &format!("return o {what}")).prints("item 1 has 6 shipped and 7 left to ship");
+        at_terminal(&store, &format!("return o {what}")).prints("item 1 has units that are shipped, and others");
     }
     play(
         &store,
@@ -65,7 +65,7 @@ fn edits_say_what_does_not_apply_to_a_kit() {
             ("withdraw 2", 0, "withdrawn"),
             ("show 3", 0, "1 x item 2: withdrawn"),
             ("change 3 --parts=", 0, "quantity 0"),
-            ("set-stock 3 5", 0, "on hand 5"),
+            ("set-stock 3 5 --if-on-hand 0", 0, "on hand 5"),
         ],
     );
 }

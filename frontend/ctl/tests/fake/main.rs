@@ -11,6 +11,7 @@ mod counts;
 mod debts;
 mod deliveries;
 mod desk;
+mod doubts;
 mod edits;
 mod exports;
 mod fake_store;

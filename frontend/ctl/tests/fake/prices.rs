@@ -10,12 +10,14 @@ fn a_currency_changes_how_tables_read_and_no_number() {
     let plain = run(&store, "list").expect(0).out;
     run(&store, "currency").expect(0).prints("no currency");
     run(&store, "currency eur").expect(0).prints("item 1 costs 5, which reads €0.05");
-    for line in ["list", "search title", "show 1", "buy 1", "orders", "hold 1 --key h", "holds", "set-stock 2 100"] {
+    for line in
+        ["list", "search title", "show 1", "buy 1", "orders", "hold 1 --key h", "holds", "set-stock 2 100 --overwrite"]
+    {
         run(&store, line).expect(0).prints("€0.05");
     }
     run(&store, "buy 1x30").expect(0).prints("total €1.50").prints("€0.05");
     assert_eq!(run(&store, "show 1 -o json").expect(0).json()[0]["cost"], 5);
-    run(&store, "currency none").expect(0);
+    run(&store, "currency none --keep-prices").expect(0);
     run(&store, "add-stock 1 32").expect(0);
     assert_eq!(run(&store, "list").expect(0).out, plain);
     run(&FakeStore::open(0), "currency JPY").expect(0).prints("1250 reads ¥1250");

@@ -13,7 +13,7 @@ fn the_newer_order_waits_until_it_is_shipped_ahead() {
         &store,
         &[
             ("shop --shipments yes", 0, "shipments"),
-            ("set-stock 1 2 --on-shelf", 0, "quantity 2"),
+            ("set-stock 1 2 --on-shelf --overwrite", 0, "quantity 2"),
             ("add-stock 1 5 --promised", 0, "promised 5"),
             ("buy 1 --customer ada --key ada", 0, "unshipped"),
             ("buy 1x2 total=9 --customer bob --key bob", 0, "unshipped"),

@@ -111,7 +111,7 @@ fn wrong_arguments_send_nothing() {
 #[test]
 fn orders_keep_their_currency_and_options() {
     let store = with_orders();
-    run(&store, "currency JPY").expect(0).says("stay in EUR");
+    run(&store, "currency JPY --keep-prices").expect(0).says("stay in EUR");
     for line in ["change 2 --option Size=M", "buy 2", "change 2 --option Size=L"] {
         run(&store, line).expect(0);
     }

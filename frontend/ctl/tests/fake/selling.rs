@@ -37,7 +37,7 @@ fn what_is_bought_and_held_is_sent_as_http_has_it() {
         ("/v1/holds", json!({"lines": [guarded(2, 3, 0)], "seconds": 600})),
         ("/v1/holds", json!({"lines": [line(2, 1)], "customer": "ada", "seconds": 60, "grace_seconds": 0})),
         (&*with_slash, json!({"lines": [line(4, 2)], "restock": false})),
-        (&*plain, json!({"restock": true})),
+        (&*plain, json!({})),
     ];
     assert_eq!(sent, expected.map(|(path, body)| (path.to_owned(), body)));
 }

@@ -35,7 +35,13 @@ fn every_command_takes_a_sku() {
     let by_sku = |line: &str| {
         ctl(&store, &line.split(' ').map(|word| if word == "ITEM" { &item } else { word }).collect::<Vec<_>>())
     };
-    for line in ["set-stock ITEM 20", "buy ITEM x5 --key k", "return k ITEM x2", "hold ITEM x3", "add-stock ITEM -1"] {
+    for line in [
+        "set-stock ITEM 20 --overwrite",
+        "buy ITEM x5 --key k",
+        "return k ITEM x2",
+        "hold ITEM x3",
+        "add-stock ITEM -1",
+    ] {
         by_sku(line).expect(0).prints(SKU);
     }
     for line in ["change ITEM --on-sale no", "set-cost ITEM 9", "limit ITEM 4"] {
@@ -53,7 +59,12 @@ fn every_command_takes_a_sku() {
 #[test]
 fn a_retry_never_reaches_the_next_owner_of_a_sku() {
     let store = with_skus(&["A", "B"]);
-    let writes = ["set-stock sku:A 50 --key c", "buy sku:A x2 --key o", "return o sku:A --key r", "hold sku:A --key h"];
+    let writes = [
+        "set-stock sku:A 50 --overwrite --key c",
+        "buy sku:A x2 --key o",
+        "return o sku:A --key r",
+        "hold sku:A --key h",
+    ];
     for line in writes.into_iter().chain(["change 1 --sku=", "change 2 --sku A"]).chain(writes) {
         run(&store, line).expect(0);
     }
