@@ -158,13 +158,14 @@ pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Im
         let revision = newest_revision(store).await.map_err(|error| store.failed(error, None))?;
         let items = file.compare(store, args, revision).await?;
         let currency = file.currency;
+        let shape = file.comparison.shape;
         let (plan, _) = file.plan(source, args, &inquiry.choices, &items)?;
         if inquiry.questions.is_empty() {
             if outline.needs_review && inquiry.choices.asks {
                 note(describe(&source.name, outline, FIRST_COLUMNS));
             }
             source.print_notes();
-            preview::print(out, &source.name, &plan, currency)?;
+            preview::print(out, &source.name, &plan, shape, currency)?;
         }
         Ok(())
     })

@@ -1,7 +1,7 @@
 //! Prints what an import would add, change and count.
 
 use import_plan::{
-    row_of,
+    Shape, row_of,
     words::{addition, changes, quoted, receipt, sums},
 };
 use item_files::{Count, Plan, StoredItem};
@@ -11,7 +11,13 @@ use serde_json::json;
 use crate::{failure::Failure, output::Output};
 
 /// Prints one line for each item that the plan adds, updates, counts or receives units for, and then the totals.
-pub fn print(out: &mut Output, name: &str, plan: &Plan<'_>, currency: Option<Currency>) -> Result<(), Failure> {
+pub fn print(
+    out: &mut Output,
+    name: &str,
+    plan: &Plan<'_>,
+    shape: Shape,
+    currency: Option<Currency>,
+) -> Result<(), Failure> {
     let price = |cost: u64| currency.map_or_else(|| cost.to_string(), |currency| currency.format(cost));
     let row = |line: u64, action: &str, item: serde_json::Value| {
         let (sheet, line) = plan.places().split(line);
@@ -23,7 +29,7 @@ pub fn print(out: &mut Output, name: &str, plan: &Plan<'_>, currency: Option<Cur
         match step.before {
             before if out.is_json() => {
                 let action = if before.is_some() { "update" } else { "add" };
-                out.json(&row(step.line, action, json!(row_of(step))))?;
+                out.json(&row(step.line, action, json!(row_of(step, shape))))?;
             }
             None => out.line(format_args!("add {}: {}", quoted(&step.row.title), addition(&step.row, price)))?,
             Some(item) => out.line(format_args!(
@@ -34,14 +40,21 @@ pub fn print(out: &mut Output, name: &str, plan: &Plan<'_>, currency: Option<Cur
             ))?,
         }
     }
-    for Count { line, before: StoredItem { item_number, title, .. }, on_hand, stored, location, .. } in &plan.counts {
+    for Count {
+        line, before: StoredItem { item_number, title, .. }, on_hand, stored, location, starts_tracking, ..
+    } in &plan.counts
+    {
         if out.is_json() {
             let mut item = json!({"item_number": item_number, "on_hand": on_hand});
             location.iter().for_each(|code| item["location"] = json!(code));
+            if *starts_tracking {
+                item["tracked"] = json!(true);
+            }
             out.json(&row(*line, "count", item))?;
         } else {
             let place = location.as_ref().map_or_else(String::new, |code| format!(" at {code}"));
-            out.line(format_args!("count {item_number} {}{place}: {stored} -> {on_hand}", quoted(title)))?;
+            let tracking = if *starts_tracking { ", tracked from now on" } else { "" };
+            out.line(format_args!("count {item_number} {}{place}: {stored} -> {on_hand}{tracking}", quoted(title)))?;
         }
     }
     for one in &plan.receipts {
