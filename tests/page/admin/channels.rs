@@ -170,7 +170,7 @@ async fn split_orders_stale_returns_and_recounted_shelves_stay_right() {
     for (name, text) in [("title", "Mug"), ("cost", "5"), ("sku", "MUG"), ("quantity", "5")] {
         admin.fill(name, text).await;
     }
-    admin.is_asked("still has 4 sold units to ship. Does your figure of 5 include them?").await;
+    admin.is_asked("still has 4 sold or held units. Does your figure of 5 include them?").await;
     admin.saves_with("Yes: save 1").await;
     admin.sees(VIEW, "On shelf 1").await;
     admin.has_no_errors().await;

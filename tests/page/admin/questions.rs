@@ -138,7 +138,7 @@ async fn a_count_leaves_out_what_a_withdrawn_item_has_sold() {
     admin.post("/v1/items", json!({"title": "Cup", "topic": "Home", "cost": 900, "quantity": 0, "sku": "MUG"})).await;
     admin.visit("count", "Cup").await;
     admin.scan_all(&["MUG", "MUG", "MUG", "CMD.SAVE"]).await;
-    admin.answers("still has 2 sold units to ship", "Yes: save 1").await;
+    admin.answers("still has 2 sold or held units", "Yes: save 1").await;
     admin.sees(RESULT, "1 unit extra").await;
     assert_eq!(admin.latest_stock(2).await["available"], 1);
 
@@ -158,11 +158,14 @@ async fn money_without_an_item_is_reported_beside_the_sales() {
     admin.write(Method::PUT, "/v1/channels/etsy/orders/1", order).await;
     admin.visit("", "Net sales €0.00").await;
     admin.sees(VIEW, "Unmatched €70.00").await;
-    admin.visit("reports?period=7", "Unmatched €70.00").await;
+    admin.visit("reports?period=7-days", "Unmatched €70.00").await;
     admin.looks_right("unmatched-sales").await;
     let rows = admin.download("Download CSV").await;
     let days: Vec<_> = rows.iter().filter(|row| row["unmatched_amount"] != "0.00").collect();
     assert_eq!(days.len(), 1);
     assert_eq!([&days[0]["unmatched_amount"], &days[0]["net_amount"]], ["70.00", "0.00"]);
+    admin.visit("reports?period=7-days&by=item", "Unmatched €70.00").await;
+    let rows = admin.download("Download CSV").await;
+    assert_eq!([&rows[0]["title"], &rows[0]["unmatched_amount"]], ["(lines that match no item)", "70.00"]);
     admin.has_no_errors().await;
 }

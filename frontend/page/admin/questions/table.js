@@ -43,7 +43,7 @@ export const deliveryWording = (name, promised) => ({
  */
 export const withdrawnWording = (name, figure, committed) => ({
   title: "Are some of these sold already?",
-  text: `A withdrawn item had the same SKU as ${name}, and still has ${many(committed, "sold unit")} to ship. `
+  text: `A withdrawn item had the same SKU as ${name}, and still has ${many(committed, "sold or held unit")}. `
     + `Does your figure of ${count(figure)} include ${committed === 1 ? "it" : "them"}?`,
   choices: [
     [`Yes: save ${count(Math.max(figure - committed, 0))}`, Math.min(figure, committed)],

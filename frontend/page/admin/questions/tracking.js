@@ -2,7 +2,7 @@
 
 import { MAX_UNITS, invalid, unitsField } from "../fields.js";
 import { get, getLatestStock } from "../requests.js";
-import { MAIN, askingFirst, measureOf, recorded } from "../scan/units.js";
+import { MAIN, askingFirst, measureOf, recorded, stockAt } from "../scan/units.js";
 import { changeRow, nameOfItem, rowOf } from "./rows.js";
 
 /**
@@ -21,7 +21,7 @@ export async function trackingQuestion({ item_number, location: lacking }, reque
   if (!row || places.length === 0) return undefined;
   const shelves = places.map(({ code, name: place }) => {
     const seen = recorded(stock, code);
-    const required = locations.length === 1 || seen > 0 || code === lacking;
+    const required = locations.length === 1 || seen > 0 || Boolean(stockAt(stock, code).held) || code === lacking;
     const label = locations.length === 1 ? "Units counted" : `Units at ${place}`;
     const hint = required ? "" : "Leave it empty if there are none.";
     const units = unitsField(`units-${code}`, label, { max: MAX_UNITS, required, hint });

@@ -14,7 +14,7 @@ import { calendarPeriod, dateName } from "./periods.js";
 /** @typedef {import("../widgets.js").Column<SalesRow>} Column */
 /** @typedef {import("../page-types.js").Child} Child */
 
-/** @type {{key: Exclude<keyof SalesTotals, "unmatched">, label: string, format: typeof balance}[]} */
+/** @type {{key: keyof SalesTotals, label: string, format: typeof balance}[]} */
 const AMOUNTS = [
   { key: "sold", label: "Sold", format: balance },
   { key: "returned", label: "Returned", format: balance },
@@ -41,7 +41,7 @@ export const hasSales = ({ total }) =>
 export function salesTotals(report) {
   const { total, currency } = report;
   const amounts = amountsOf(report).map(({ label, of }) => [label, of(total)]);
-  const unmatched = ["Unmatched", total.unmatched ? balance(total.unmatched, currency) : null];
+  const unmatched = ["Unmatched", total.unmatched && balance(total.unmatched.amount, currency)];
   const units = ["Net units", count(total.net.units)];
   return stats(["Net sales", balance(total.net.amount, currency)], ...amounts, unmatched, units);
 }
@@ -79,7 +79,7 @@ function nameColumn(by, { from, to, channel }) {
 export function salesColumns(report, filter) {
   const [heading, name] = nameColumn(report.by, filter);
   const amounts = amountsOf(report);
-  const unmatched = (/** @type {SalesRow} */ row) => balance(row.unmatched ?? 0, report.currency);
+  const unmatched = (/** @type {SalesRow} */ row) => balance(row.unmatched?.amount ?? 0, report.currency);
   const figures = (/** @type {SalesRow} */ row) => narrowFigures([
     row.net.units && many(row.net.units, "net unit"),
     ...amounts.map(({ key, label, of }) => row[key]?.amount && `${label} ${of(row)}`),

@@ -70,13 +70,19 @@ function fileOf(report, name) {
   const isByItem = report.by === "item";
   const header = `${isByItem ? "item_number,sku,title" : report.by},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,`
     + `currency,${isByItem ? "options," : ""}refunded_amount,corrected_amount,discounted_amount,unmatched_amount`;
-  const rows = () => report.rows.map((row) => [
+  const none = { units: 0, amount: 0 };
+  const { unmatched } = report.total;
+  /** @type {import("../types.js").SalesRow[]} */
+  const rest = isByItem && unmatched
+    ? [{ title: "(lines that match no item)", sold: none, returned: none, net: none, unmatched }]
+    : [];
+  const rows = () => [...report.rows, ...rest].map((row) => [
     ...(isByItem ? [row.item_number ?? "", textCell(row.sku), textCell(row.title)] : [row.day ?? row.month ?? ""]),
     ...[row.sold, row.returned, row.net].flatMap(({ units, amount }) => [units, amountCell(amount, decimals)]),
     code,
     ...(isByItem ? [optionsCell(row.options)] : []),
-    ...[row.refunded, row.corrected, row.discounted].map((sum) => amountCell(sum?.amount ?? 0, decimals)),
-    amountCell(row.unmatched ?? 0, decimals),
+    ...[row.refunded, row.corrected, row.discounted, row.unmatched]
+      .map((sum) => amountCell(sum?.amount ?? 0, decimals)),
   ]);
   return { name, header, rows };
 }
