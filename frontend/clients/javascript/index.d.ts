@@ -59,6 +59,9 @@ export interface Changes {
 /**
  * A client for one store. Create a single instance and share it. An `id` argument is the id of an order or hold, or the
  * idempotency key that created it.
+ *
+ * The store refuses a request that could mean two things, and each method says which option answers that. A refusal is
+ * remembered under its key, so send the answer with a new `key`. If your program cannot know the answer, ask a person.
  */
 export class Store {
   /** @param urls the front ends */
@@ -75,11 +78,21 @@ export class Store {
     page(filters?: T.ItemFilter & CallOptions): Promise<Page<T.Item>>;
     /** Counts the items that match the filters, in total and per topic (category). */
     summary(filters?: T.SummaryFilter & CallOptions): Promise<T.ItemSummary>;
+    /**
+     * Adds an item. Throws `WithdrawnCommitted` if a withdrawn item with this SKU has units to ship: leave those out of
+     * the quantity, and pass `without_withdrawn: true`.
+     */
     create(item: T.NewItem & Key): Promise<T.Item>;
-    /** Changes the given fields of an item. null removes a field. */
+    /**
+     * Changes the given fields of an item. null removes a field.
+     * - `DeliveryUnclear`: pass `arrived`, which says whether `add_quantity` brings the promised units.
+     * - `LocationNeeded`: pass the `location` from which `add_quantity` removes units.
+     * - `CountNeeded`: turn tracking on with `stock.count` and `tracked: true` instead.
+     * - `PriceNeeded`: the item has never had a price, so pass `cost` with `on_sale`. 0 is a price.
+     */
     update(item: ItemId, change: T.ItemChange & Key): Promise<T.Item>;
     withdraw(item: ItemId, options?: { end_holds?: boolean } & Key): Promise<void>;
-    /** Adds or updates up to 1,000 items, all or none. */
+    /** Adds or updates up to 1,000 items, all or none. Answer the refusals of `create` and `update` in the row. */
     batch(items: T.ImportRow[], options?: T.ImportOptions & Key): Promise<T.Imported>;
     /**
      * Yields pages of the items that changed since the cursor `after`, or of all items without a cursor. A copy that
@@ -98,10 +111,18 @@ export class Store {
 
   stock: {
     get(item: ItemId, options?: Read): Promise<T.Stock>;
+    /**
+     * Sets an item's stock to a counted figure.
+     * - `ConditionNeeded`: pass the figure that the store had when the count began, as `if_on_shelf` for `on_shelf` or
+     *   `if_on_hand` for `on_hand`. `overwrite: true` instead undoes whatever was sold or delivered meanwhile.
+     * - `CountUnclear`: pass `on_shelf` if the figure includes sold, unshipped units, else `without_committed: true`.
+     * - `WithdrawnCommitted`: leave out the withdrawn item's sold units, and pass `without_withdrawn: true`.
+     */
     count(item: ItemId, count: T.StockCount & Key): Promise<T.Stock>;
     /**
      * Sets the stock of several items, or adds delivered units for rows with `add_quantity`. Either all rows are
-     * applied or none.
+     * applied or none. A count's row says what `count` does, and a delivery's row may need `arrived`. The option
+     * `overwrite: true` applies to all counts without a condition.
      */
     batch(counts: T.StockRow[], options?: T.StockOptions & Key): Promise<T.Counted>;
     transfer(lines: T.ReturnLine[], options: T.TransferOptions & Key): Promise<T.Transfer>;
@@ -115,7 +136,8 @@ export class Store {
   orders: {
     /**
      * Places an order for all lines or none, at most once per idempotency `key`. Throws `Cancelled` if the order with
-     * this key was cancelled.
+     * this key was cancelled. With `shipped`, throws `LocationUnclear` if the units could have left several shelves:
+     * pass `locations`.
      */
     create(lines: T.NewLine[], options: T.OrderOptions & NeedsKey & { ahead?: boolean }): Promise<T.Order>;
     /**
@@ -129,9 +151,19 @@ export class Store {
     /**
      * Cancels an order, and takes all its units back. If the order or hold with this key has not reached the store yet,
      * the store will refuse it on arrival.
+     *
+     * Throws `CancellationUnclear` if units were shipped, and `CountedSince` if a count may have included them. Pass
+     * `restock_shipped`: true only if they are back on the shelf, and no count has included them.
      */
     cancel(id: string, options?: T.Cancellation & CallOptions): Promise<T.CancelResult>;
-    /** Records a return of `lines`, or by default of all units that have not been returned yet. */
+    /**
+     * Records a return of `lines`, or by default of all units that have not been returned yet.
+     * - `ReturnUnclear`: pass `unshipped`, which is false for units that came back from the customer.
+     * - `PriceUnclear`: the units had different prices, so give each row its `line`.
+     * - `LossUnclear`: pass `missing`, which is true for units that were not found, and false for damaged ones.
+     * - `CountedSince`: pass `restock`, which is true only if the count did not include the units. Until you are asked,
+     *   leave it out for goods that can be sold again.
+     */
     takeBack(id: string, options: T.NewReturn & NeedsKey): Promise<T.Order>;
     /** Records an `amount` that was paid back without goods, for one `line` or the whole order. */
     refund(id: string, options: T.NewRefund & NeedsKey): Promise<T.Order>;
@@ -141,9 +173,15 @@ export class Store {
     shipments(id: string, options?: Read): Promise<T.Shipment[]>;
     /** Changes a shipment's reference (tracking number). null removes the reference. */
     updateShipment(id: string, shipment: number, change: { reference: string | null; reason?: string } & Key): Promise<T.Order>;
-    /** Cancels a shipment. The shipment's units count as on the shelf and unshipped again. */
-    cancelShipment(id: string, shipment: number, options?: { reason?: string } & Key): Promise<T.Order>;
-    /** Reassigns `lines`, or by default all unshipped units, so that they ship from the location `to`. */
+    /**
+     * Cancels a shipment. The shipment's units count as on the shelf and unshipped again. Throws `CountedSince` if a
+     * count may have included them. Pass `restock`: true only if it did not.
+     */
+    cancelShipment(id: string, shipment: number, options?: { restock?: boolean; reason?: string } & Key): Promise<T.Order>;
+    /**
+     * Reassigns `lines`, or by default all unshipped units, so that they ship from the location `to`. With
+     * `restock: false`, throws `LossUnclear` if the old units could be missing or damaged: pass `missing`.
+     */
     reallocate(id: string, options: T.NewReallocation & Key): Promise<T.Order>;
     /** Removes `customer` and `note` from one order or hold. Safe to repeat. */
     erase(id: string, options?: CallOptions): Promise<void>;
@@ -164,8 +202,11 @@ export class Store {
      * its current `state`.
      */
     create(lines: T.NewLine[], options: T.HoldOptions & NeedsKey): Promise<T.Hold>;
-    /** Turns a hold into an order. Safe to repeat. Throws `Cancelled` if the order has since been cancelled. */
-    buy(id: string, options?: { ahead?: boolean; shipped?: boolean } & CallOptions): Promise<T.Order>;
+    /**
+     * Turns a hold into an order. Safe to repeat. Throws `Cancelled` if the order has since been cancelled. With
+     * `shipped`, throws `LocationUnclear` if the units could have left several shelves: pass `locations`.
+     */
+    buy(id: string, options?: { ahead?: boolean; shipped?: boolean; locations?: string[] } & CallOptions): Promise<T.Order>;
     extend(id: string, options: { seconds: number } & Key): Promise<T.Hold>;
     /** Releases a hold, which frees its units. Safe to repeat. */
     release(id: string, options?: CallOptions): Promise<void>;
@@ -200,7 +241,8 @@ export class Store {
     get(options?: CallOptions): Promise<T.Shop>;
     /**
      * Changes the shop's settings. null removes a setting. Setting `erase_after_days` without `confirm_erasure` throws
-     * `ErasureUnconfirmed`.
+     * `ErasureUnconfirmed`. Changing or removing the currency converts no price, and throws `CurrencyUnclear` without
+     * `keep_prices: true`.
      */
     update(change: T.ShopChange & Key): Promise<T.Shop>;
     /** Counts the orders that this `erase_after_days` would erase now. It changes nothing. */

@@ -47,6 +47,7 @@ export interface ImportRow {
   per_customer?: number | null;
   locations?: Array<UnitsAt>;
   if_unchanged?: ItemValues | null;
+  without_withdrawn?: boolean | null;
   sku?: string | null;
   barcode?: string | null;
   product?: string | null;
@@ -155,6 +156,7 @@ export interface NewItem {
   quantity?: number;
   per_customer?: number | null;
   locations?: Array<UnitsAt>;
+  without_withdrawn?: boolean | null;
   sku?: string | null;
   barcode?: string | null;
   product?: string | null;
@@ -325,6 +327,7 @@ export interface ShopChange {
   strict_stock?: boolean | null;
   erase_after_days?: number | null;
   confirm_erasure?: boolean | null;
+  keep_prices?: boolean | null;
 }
 
 export interface StockCount {
@@ -337,6 +340,9 @@ export interface StockCount {
   reason?: string | null;
   without_committed?: boolean | null;
   accept_shortage?: boolean | null;
+  overwrite?: boolean | null;
+  tracked?: boolean | null;
+  without_withdrawn?: boolean | null;
 }
 
 export interface StockFilter {
@@ -353,6 +359,7 @@ export interface StockOptions {
   end_holds?: boolean | null;
   reason?: string | null;
   accept_shortage?: boolean | null;
+  overwrite?: boolean | null;
 }
 
 export interface StockRow {
@@ -367,6 +374,9 @@ export interface StockRow {
   without_committed?: boolean | null;
   promised?: boolean | null;
   arrived?: boolean | null;
+  overwrite?: boolean | null;
+  tracked?: boolean | null;
+  without_withdrawn?: boolean | null;
 }
 
 export interface SummaryFilter {

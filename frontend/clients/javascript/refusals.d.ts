@@ -20,8 +20,12 @@ export class CannotPromise extends Refused {}
 export class ChangedSince extends Refused {}
 export class CodeUsed extends Refused {}
 export class Compacted extends Refused {}
+export class ConditionNeeded extends Refused {}
 export class ContentTooLarge extends Refused {}
+export class CountNeeded extends Refused {}
 export class CountUnclear extends Refused {}
+export class CountedSince extends Refused {}
+export class CurrencyUnclear extends Refused {}
 export class CursorGone extends Refused {}
 export class CustomerNeeded extends Refused {}
 export class DeliveryUnclear extends Refused {}
@@ -40,6 +44,8 @@ export class KeyReused extends Refused {}
 export class LimitReached extends Refused {}
 export class LocationInUse extends Refused {}
 export class LocationNeeded extends Refused {}
+export class LocationUnclear extends Refused {}
+export class LossUnclear extends Refused {}
 export class MethodNotAllowed extends Refused {}
 export class NeverSells extends Refused {}
 export class NoSuchHold extends Refused {}
@@ -60,9 +66,11 @@ export class NumberTaken extends Refused {}
 export class OrderOfChannel extends Refused {}
 export class OutOfStock extends Refused { lines: NonNullable<Problem["lines"]>; }
 export class PriceChanged extends Refused {}
+export class PriceNeeded extends Refused {}
 export class PriceUnclear extends Refused {}
 export class RefundTooLarge extends Refused {}
 export class RequestBlocked extends Refused {}
+export class ReturnUnclear extends Refused {}
 export class ReturnsChanged extends Refused {}
 export class SaleRunning extends Refused {}
 export class ShipmentReturned extends Refused {}
@@ -84,3 +92,4 @@ export class UnsupportedMediaType extends Refused {}
 export class UpgradeRequired extends Refused {}
 export class UriTooLong extends Refused {}
 export class VersionConflict extends Refused {}
+export class WithdrawnCommitted extends Refused {}

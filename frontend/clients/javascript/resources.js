@@ -125,8 +125,11 @@ export function resources(http) {
       const { key, ...hold } = keyed(options);
       return http.write("POST", "/holds", members({ ...hold, lines }), key);
     },
-    buy: async (id, { shipped, ...query } = {}) =>
-      placed(await http.write("POST", `/holds/${segment(id)}/order${queryString(query)}`, shipped ? { shipped } : null, null, id)),
+    async buy(id, options = {}) {
+      const { shipped, locations, ...query } = /** @type {typeof options} */ (checked(options));
+      const body = shipped || locations ? { shipped, locations } : null;
+      return placed(await http.write("POST", `/holds/${segment(id)}/order${queryString(query)}`, body, null, id));
+    },
     extend: async (id, { key, ...change }) => http.write("PATCH", `/holds/${segment(id)}`, change, key),
     async release(id) {
       await http.write("DELETE", `/holds/${segment(id)}`, null, null, id).catch((error) => {

@@ -368,6 +368,7 @@ export interface Problem {
   on_shelf?: number;
   orders?: Array<string>;
   promised?: number;
+  owed?: number;
   returned?: number;
   version?: number;
   line?: string;
@@ -467,6 +468,7 @@ export interface SalesRow {
   refunded?: SalesRefunds;
   corrected?: SalesCorrections;
   discounted?: SalesDiscounts;
+  unmatched?: SalesUnmatched;
 }
 
 export interface SalesSum {
@@ -481,6 +483,11 @@ export interface SalesTotals {
   refunded?: SalesRefunds;
   corrected?: SalesCorrections;
   discounted?: SalesDiscounts;
+  unmatched?: SalesUnmatched;
+}
+
+export interface SalesUnmatched {
+  amount: number;
 }
 
 export interface ShelfChange {

@@ -422,6 +422,7 @@
  * @property {SalesRefunds} [refunded]
  * @property {SalesCorrections} [corrected]
  * @property {SalesDiscounts} [discounted]
+ * @property {SalesUnmatched} [unmatched]
  */
 
 /**
@@ -438,6 +439,12 @@
  * @property {SalesRefunds} [refunded]
  * @property {SalesCorrections} [corrected]
  * @property {SalesDiscounts} [discounted]
+ * @property {SalesUnmatched} [unmatched]
+ */
+
+/**
+ * @typedef {object} SalesUnmatched
+ * @property {number} amount
  */
 
 /**

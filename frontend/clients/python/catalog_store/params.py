@@ -57,6 +57,7 @@ class ImportRow(TypedDict, total=False):
     per_customer: int | None
     locations: Sequence[UnitsAt]
     if_unchanged: ItemValues | None
+    without_withdrawn: bool | None
     sku: str | None
     barcode: str | None
     product: str | None
@@ -165,6 +166,7 @@ class NewItem(TypedDict, total=False):
     quantity: int
     per_customer: int | None
     locations: Sequence[UnitsAt]
+    without_withdrawn: bool | None
     sku: str | None
     barcode: str | None
     product: str | None
@@ -335,6 +337,7 @@ class ShopChange(TypedDict, total=False):
     strict_stock: bool | None
     erase_after_days: int | None
     confirm_erasure: bool | None
+    keep_prices: bool | None
 
 
 class StockCount(TypedDict, total=False):
@@ -347,6 +350,9 @@ class StockCount(TypedDict, total=False):
     reason: str | None
     without_committed: bool | None
     accept_shortage: bool | None
+    overwrite: bool | None
+    tracked: bool | None
+    without_withdrawn: bool | None
 
 
 class StockFilter(TypedDict, total=False):
@@ -363,6 +369,7 @@ class StockOptions(TypedDict, total=False):
     end_holds: bool | None
     reason: str | None
     accept_shortage: bool | None
+    overwrite: bool | None
 
 
 class StockRow(TypedDict, total=False):
@@ -377,6 +384,9 @@ class StockRow(TypedDict, total=False):
     without_committed: bool | None
     promised: bool | None
     arrived: bool | None
+    overwrite: bool | None
+    tracked: bool | None
+    without_withdrawn: bool | None
 
 
 class SummaryFilter(TypedDict, total=False):

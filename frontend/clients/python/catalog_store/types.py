@@ -371,6 +371,7 @@ class Problem(Document):
     on_shelf: int | None
     orders: list[str] | None
     promised: int | None
+    owed: int | None
     returned: int | None
     version: int | None
     line: str | None
@@ -470,6 +471,7 @@ class SalesRow(Document):
     refunded: SalesRefunds | None
     corrected: SalesCorrections | None
     discounted: SalesDiscounts | None
+    unmatched: SalesUnmatched | None
 
 
 class SalesSum(Document):
@@ -484,6 +486,11 @@ class SalesTotals(Document):
     refunded: SalesRefunds | None
     corrected: SalesCorrections | None
     discounted: SalesDiscounts | None
+    unmatched: SalesUnmatched | None
+
+
+class SalesUnmatched(Document):
+    amount: int
 
 
 class ShelfChange(Document):

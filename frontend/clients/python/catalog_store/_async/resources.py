@@ -2,6 +2,9 @@
 
 An `item` argument is an item number or a SKU. An `id` argument is the id of an order or hold, or the idempotency key
 that created it.
+
+The store refuses a request that could mean two things, and each method says which argument answers that. A refusal is
+remembered under its key, so send the answer with a new `key`. If your program cannot know the answer, ask a person.
 """
 
 from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
@@ -32,6 +35,10 @@ from .transport import Transport
 class Recency(TypedDict, total=False):
     read: Literal["linearizable"] | None
     min_revision: int | None
+
+
+class Shelves(TypedDict, total=False):
+    locations: Sequence[str]
 
 
 class Resource:
@@ -69,12 +76,23 @@ class Items(Resource):
         return types.ItemSummary(await self._http.read("/items:summary", filters))
 
     async def create(self, *, key: Key | None = None, **item: Unpack[params.NewItem]) -> types.Item:
+        """Adds an item.
+
+        Raises `WithdrawnCommitted` if a withdrawn item with this SKU has units to ship: leave those out of the
+        quantity, and pass `without_withdrawn=True`.
+        """
         return item_of(await self._http.write("POST", "/items", members(item), key))
 
     async def update(
         self, item: int | str, *, key: Key | None = None, **change: Unpack[params.ItemChange]
     ) -> types.Item:
-        """Changes the given fields of an item. None removes a field."""
+        """Changes the given fields of an item. None removes a field.
+
+        - `DeliveryUnclear`: pass `arrived`, which says whether `add_quantity` brings the promised units.
+        - `LocationNeeded`: pass the `location` from which `add_quantity` removes units.
+        - `CountNeeded`: turn tracking on with `stock.count(..., tracked=True)` instead.
+        - `PriceNeeded`: the item has never had a price, so pass `cost` with `on_sale`. 0 is a price.
+        """
         return item_of(await self._http.write("PATCH", item_path(item), checked(change), key))
 
     async def withdraw(self, item: int | str, *, key: Key | None = None, end_holds: bool | None = None) -> None:
@@ -83,7 +101,7 @@ class Items(Resource):
     async def batch(
         self, items: Sequence[params.ImportRow], *, key: Key | None = None, **options: Unpack[params.ImportOptions]
     ) -> types.Imported:
-        """Adds or updates up to 1,000 items, all or none."""
+        """Adds or updates up to 1,000 items, all or none. Answer the refusals of `create` and `update` in the row."""
         return types.Imported(await self._http.write("POST", "/items:batch", members(options, items=items), key))
 
     async def changes(self, *, after: str | None = None, limit: int | None = None) -> AsyncGenerator[Changes, None]:
@@ -118,6 +136,13 @@ class Stock(Resource):
     async def count(
         self, item: int | str, *, key: Key | None = None, **count: Unpack[params.StockCount]
     ) -> types.Stock:
+        """Sets an item's stock to a counted figure.
+
+        - `ConditionNeeded`: pass the figure that the store had when the count began, as `if_on_shelf` for `on_shelf`
+          or `if_on_hand` for `on_hand`. `overwrite=True` instead undoes whatever was sold or delivered meanwhile.
+        - `CountUnclear`: pass `on_shelf` if the figure includes sold, unshipped units, else `without_committed=True`.
+        - `WithdrawnCommitted`: leave out the withdrawn item's sold units, and pass `without_withdrawn=True`.
+        """
         return types.Stock(await self._http.write("PUT", f"{item_path(item)}/stock", members(count), key))
 
     async def batch(
@@ -125,7 +150,8 @@ class Stock(Resource):
     ) -> types.Counted:
         """Sets the stock of several items, or adds delivered units for rows with `add_quantity`.
 
-        Either all rows are applied or none.
+        Either all rows are applied or none. A count's row says what `count` does, and a delivery's row may need
+        `arrived`. The option `overwrite=True` applies to all counts without a condition.
         """
         return types.Counted(await self._http.write("POST", "/stock:batch", members(options, counts=counts), key))
 
@@ -160,7 +186,8 @@ class Orders(Resource):
     ) -> types.Order:
         """Places an order for all lines or none, at most once per idempotency `key`.
 
-        Raises `Cancelled` if the order with this key was cancelled.
+        Raises `Cancelled` if the order with this key was cancelled. With `shipped`, raises `LocationUnclear` if the
+        units could have left several shelves: pass `locations`.
         """
         path = "/orders" + query_string({"ahead": ahead})
         return placed(await self._http.write("POST", path, members(options, lines=lines), checked_key(key)))
@@ -188,12 +215,22 @@ class Orders(Resource):
         """Cancels an order, and takes all its units back.
 
         If the order or hold with this key has not reached the store yet, the store will refuse it on arrival.
+
+        Raises `CancellationUnclear` if units were shipped, and `CountedSince` if a count may have included them. Pass
+        `restock_shipped`: True only if they are back on the shelf, and no count has included them.
         """
         path = f"/orders/{segment(id)}/cancel"
         return types.CancelResult(await self._http.write("POST", path, members(options), id=id))
 
     async def take_back(self, id: Key, *, key: Key, **options: Unpack[params.NewReturn]) -> types.Order:
-        """Records a return of `lines`, or by default of all units that have not been returned yet."""
+        """Records a return of `lines`, or by default of all units that have not been returned yet.
+
+        - `ReturnUnclear`: pass `unshipped`, which is False for units that came back from the customer.
+        - `PriceUnclear`: the units had different prices, so give each row its `line`.
+        - `LossUnclear`: pass `missing`, which is True for units that were not found, and False for damaged ones.
+        - `CountedSince`: pass `restock`, which is True only if the count did not include the units. Until you are
+          asked, leave it out for goods that can be sold again.
+        """
         path = f"/orders/{segment(id)}/returns"
         return types.Order(await self._http.write("POST", path, members(options), checked_key(key)))
 
@@ -219,16 +256,22 @@ class Orders(Resource):
         return types.Order(await self._http.write("PATCH", path, {"reference": reference, "reason": reason}, key))
 
     async def cancel_shipment(
-        self, id: Key, shipment: int, *, reason: str | None = None, key: Key | None = None
+        self, id: Key, shipment: int, *, restock: bool | None = None, reason: str | None = None, key: Key | None = None
     ) -> types.Order:
-        """Cancels a shipment. The shipment's units count as on the shelf and unshipped again."""
+        """Cancels a shipment. The shipment's units count as on the shelf and unshipped again.
+
+        Raises `CountedSince` if a count may have included them. Pass `restock`: True only if it did not.
+        """
         path = f"/orders/{segment(id)}/shipments/{shipment:d}/cancel"
-        return types.Order(await self._http.write("POST", path, {"reason": reason}, key))
+        return types.Order(await self._http.write("POST", path, members({"reason": reason, "restock": restock}), key))
 
     async def reallocate(
         self, id: Key, *, key: Key | None = None, **options: Unpack[params.NewReallocation]
     ) -> types.Order:
-        """Reassigns `lines`, or by default all unshipped units, so that they ship from the location `to`."""
+        """Reassigns `lines`, or by default all unshipped units, so that they ship from the location `to`.
+
+        With `restock=False`, raises `LossUnclear` if the old units could be missing or damaged: pass `missing`.
+        """
         path = f"/orders/{segment(id)}/reallocations"
         return types.Order(await self._http.write("POST", path, members(options), key))
 
@@ -266,10 +309,16 @@ class Holds(Resource):
         """
         return types.Hold(await self._http.write("POST", "/holds", members(options, lines=lines), checked_key(key)))
 
-    async def buy(self, id: Key, *, ahead: bool | None = None, shipped: bool | None = None) -> types.Order:
-        """Turns a hold into an order. Safe to repeat, and raises `Cancelled` if the order has since been cancelled."""
+    async def buy(
+        self, id: Key, *, ahead: bool | None = None, shipped: bool | None = None, **shelves: Unpack[Shelves]
+    ) -> types.Order:
+        """Turns a hold into an order. Safe to repeat, and raises `Cancelled` if the order has since been cancelled.
+
+        With `shipped`, raises `LocationUnclear` if the units could have left several shelves: pass `locations`.
+        """
         path = f"/holds/{segment(id)}/order" + query_string({"ahead": ahead})
-        return placed(await self._http.write("POST", path, {"shipped": True} if shipped else None, id=id))
+        body = members(shelves, shipped=shipped or None)
+        return placed(await self._http.write("POST", path, body or None, id=id))
 
     async def extend(self, id: Key, *, seconds: int, key: Key | None = None) -> types.Hold:
         return types.Hold(await self._http.write("PATCH", f"/holds/{segment(id)}", {"seconds": seconds}, key))
@@ -361,6 +410,7 @@ class Shop(Resource):
         """Changes the shop's settings.
 
         None removes a setting. Setting `erase_after_days` without `confirm_erasure` raises `ErasureUnconfirmed`.
+        Changing or removing the currency converts no price, and raises `CurrencyUnclear` without `keep_prices=True`.
         """
         return types.Shop(await self._http.write("PATCH", "/shop", change, key))
 
