@@ -9,6 +9,8 @@
 //!   more work becomes several entries, one after the other, so that other requests get their turn in between.
 //! - An entry may carry a lower feature level than an earlier entry that is still in flight. The rules then use the
 //!   higher level.
+//! - A command that has lost its hints to suit the feature level is committed before this leader raises that level.
+//!   The new rules would refuse it for lacking them.
 //! - No entry is written below [`Level::OLDEST_LIVE`], so the first entry raises an older store to that level.
 
 use std::{
@@ -34,7 +36,10 @@ use openraft::{
     error::{ClientWriteError, ForwardReason},
     impls::ProgressResponder,
 };
-use tokio::{sync::Semaphore, time::Instant};
+use tokio::{
+    sync::Semaphore,
+    time::{Instant, timeout_at},
+};
 
 use super::{blocking::BlockList, clocks::Clocks};
 use crate::{
@@ -50,6 +55,8 @@ const MAX_WAITING: usize = 32 * MAX_SUBMIT;
 const MAX_ENTRY_BYTES: usize = 20 << 20;
 /// Limits the commands in flight to the equivalent of this many full entries.
 const IN_FLIGHT: usize = 2;
+/// The maximum number of submissions that rely on the current feature level at once. Further ones wait.
+const LEVEL_PERMITS: u32 = MAX_WAITING as u32;
 
 /// The commands of one request, with their time of arrival.
 type Submission = (Micros, Vec<Command>);
@@ -67,6 +74,8 @@ pub struct Proposals {
     metrics: Arc<Metrics>,
     time: Arc<EntryTime>,
     blocked: Arc<BlockList>,
+    /// A submission that is adapted to the feature level has one permit until it is committed. A rise takes them all.
+    steady_level: Arc<Semaphore>,
 }
 
 /// The sources of the time information in log entries. The time is in the entry so that all replicas apply the same
@@ -110,11 +119,13 @@ impl Proposals {
             let (raft, metrics, time, state) = shared.clone();
             async move { propose_all(&raft, &metrics, &time, state.level(), submissions).await }
         });
-        Self { raft, state, waiting, name: name.into(), space, metrics, time, blocked: blocked.into() }
+        let steady_level = Arc::new(Semaphore::new(LEVEL_PERMITS as usize));
+        Self { raft, state, waiting, name: name.into(), space, metrics, time, blocked: blocked.into(), steady_level }
     }
 
     /// Commits commands in order and returns their answers. A command that is blocked, or needs a higher feature level
-    /// than the group's, is refused individually and never reaches the log.
+    /// than the group's, is refused individually and never reaches the log. Hints that the group's level lacks are
+    /// dropped.
     ///
     /// # Errors
     /// After [`Refusal::Unknown`] the commands may still take effect; after any other refusal they never will.
@@ -142,6 +153,9 @@ impl Proposals {
         if commands.iter().all(|command| command.action.min_level() <= level) && !self.blocked.has_any_of(&commands) {
             return self.commit(commands, deadline).await;
         }
+        let Ok(_permit) = timeout_at(deadline, self.steady_level.acquire()).await else {
+            return Err(Refusal::Unavailable("the upgrade was not finished in time".to_owned()));
+        };
         // Commit an empty entry first. A follower or a new leader may not yet have applied an upgrade of the feature
         // level, or an earlier attempt of a blocked order. A replica that has committed an entry has applied both.
         self.commit(Vec::new(), deadline).await.map_err(|refusal| match refusal {
@@ -217,6 +231,7 @@ impl Proposals {
     /// # Errors
     /// See [`Proposals::submit`].
     pub async fn raise(&self, level: Level) -> Result<(), Refusal> {
+        let _permits = self.steady_level.acquire_many(LEVEL_PERMITS).await.expect("the semaphore is never closed");
         self.propose_empty(level, None).await
     }
 

@@ -2,6 +2,7 @@
 //! the deadline passes. An order's outcome is unknown only if one of its attempts may have taken effect.
 
 use std::{
+    borrow::Cow,
     sync::{
         Arc,
         atomic::{AtomicU32, Ordering},
@@ -12,7 +13,7 @@ use std::{
 use catalog_model::{
     Version,
     levels::NEWEST_LEVEL,
-    v2::{Answer, Command, Outcome},
+    v2::{Answer, Command, Downgrade, Outcome},
 };
 use catalog_net::{
     backoff::Backoff,
@@ -50,6 +51,18 @@ const HEARD_BEFORE: Duration = Duration::from_millis(50);
 pub(crate) struct Item {
     pub(crate) command: Command,
     pub(crate) tries: Tries,
+}
+
+impl Item {
+    /// The command without the hints that a server of feature level `level` cannot decode. The item keeps them for its
+    /// later attempts.
+    fn command_for(&self, level: u8) -> Cow<'_, Command> {
+        let mut command = Cow::Borrowed(&self.command);
+        if level < NEWEST_LEVEL && self.command.action.min_level() > level {
+            Downgrade::drop_answers(command.to_mut(), level);
+        }
+        command
+    }
 }
 
 /// The number of an order's attempts that may have taken effect, or [`Tries::WITHDRAWN`]. Shared with the caller that
@@ -174,12 +187,14 @@ impl Delivery {
         let excluded: Vec<bool> = self.under_way.iter().zip(&self.failed).map(|(a, b)| *a || *b).collect();
         let server = self.servers.choose(self.turn, &excluded)?;
         let known = self.servers.level(server);
-        if known < NEWEST_LEVEL {
-            self.refuse_unsupported(server);
+        // The store may need a command's hints, so it loses them only if no live server could pass them on.
+        let best = if known < NEWEST_LEVEL { self.best_level(server) } else { known };
+        if best < NEWEST_LEVEL {
+            self.refuse_unsupported(best);
         }
         let mut sent = Vec::with_capacity(self.items.len());
         for (i, (item, result)) in self.items.iter().zip(&mut self.results).enumerate() {
-            if known < NEWEST_LEVEL && item.command.action.min_level() > known {
+            if known < NEWEST_LEVEL && item.command_for(best).action.min_level() > known {
                 continue;
             }
             if result.is_none() && item.tries.begin() {
@@ -198,9 +213,9 @@ impl Delivery {
         let timeout = self.deadline.saturating_duration_since(now);
         let wait = timeout - HEARD_BEFORE.min(timeout / 4);
         let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
-        let commands = sent.iter().map(|&i| &self.items[i].command);
-        let level = commands.clone().map(|command| command.action.min_level()).fold(0, u8::max);
-        let body = encode_batch(&PlaceBatch { commands: commands.collect(), wait_ms });
+        let commands: Vec<_> = sent.iter().map(|&i| self.items[i].command_for(best)).collect();
+        let level = commands.iter().map(|command| command.action.min_level()).fold(0, u8::max);
+        let body = encode_batch(&PlaceBatch { commands: commands.iter().map(AsRef::as_ref).collect(), wait_ms });
         let servers = self.servers.clone();
         self.under_way[server] = true;
         self.next_try = Some(now + servers.reissue_after());
@@ -208,17 +223,22 @@ impl Delivery {
         Some(async move { (server, now, sent, servers.post(server, body.into(), level, timeout).await) })
     }
 
-    /// Fails the commands whose feature level no live server supports. Waiting for such a server would delay the orders
-    /// queued behind them. The `chosen` server counts as live, since it may have started after its last health check.
-    fn refuse_unsupported(&mut self, chosen: usize) {
+    /// The highest feature level that a live server may support. The `chosen` server counts as live, since it may have
+    /// started after its last health check.
+    fn best_level(&self, chosen: usize) -> u8 {
         let live = (0..self.servers.len()).filter(|i| *i == chosen || self.servers.is_live(*i));
-        let known = live.map(|i| self.servers.level(i)).fold(0, u8::max);
-        for (Item { command, tries }, result) in self.items.iter().zip(&mut self.results) {
-            let level = command.action.min_level();
-            if result.is_none() && level > known {
-                let version = Version { revision: command.issued_at, n: 0 };
+        live.map(|i| self.servers.level(i)).fold(0, u8::max)
+    }
+
+    /// Fails the commands that need a feature level above `best`, which no live server supports. Waiting for such a
+    /// server would delay the orders queued behind them.
+    fn refuse_unsupported(&mut self, best: u8) {
+        for (item, result) in self.items.iter().zip(&mut self.results) {
+            let level = item.command_for(best).action.min_level();
+            if result.is_none() && level > best {
+                let version = Version { revision: item.command.issued_at, n: 0 };
                 let answer = Answer { version, outcome: Outcome::UpgradeRequired { level } };
-                *result = Some(if tries.may_have_effect() {
+                *result = Some(if item.tries.may_have_effect() {
                     Err(NotPlaced::Unknown)
                 } else {
                     Ok(Placed { leader: 0, answer })

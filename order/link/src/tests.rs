@@ -19,6 +19,7 @@ use axum::{
 };
 use catalog_model::{
     Buyer, CommandId, KeyOrigin, Line, MAX_LINES, Version,
+    levels::NEWEST_LEVEL,
     v2::{Action, Answer, Cancellation, Command, HoldRelease, Outcome, Purchase, Return},
 };
 use catalog_net::timing::Timing;
@@ -32,6 +33,8 @@ use super::{
     *,
 };
 
+mod hints;
+
 /// What a fake does with a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
@@ -42,7 +45,7 @@ enum Mode {
     Refuse,
     Overloaded,
     Unknown,
-    /// Answers as an earlier release, which cannot decode [`later_command`].
+    /// Answers as an earlier release, which cannot decode [`later_command`], nor any command of the newest level.
     Earlier,
     /// Like `Earlier`, but has not passed a health check yet.
     EarlierAndStarting,
@@ -63,6 +66,8 @@ const MODES: [Mode; 8] = [
 struct Fake {
     mode: AtomicU8,
     batches: Mutex<Vec<Vec<CommandId>>>,
+    /// The actions of all batches that it could decode.
+    actions: Mutex<Vec<Action>>,
 }
 
 impl Fake {
@@ -103,12 +108,14 @@ async fn ready(State(fake): State<Arc<Fake>>) -> StatusCode {
 
 async fn batch(State(fake): State<Arc<Fake>>, body: Bytes) -> impl IntoResponse {
     let batch = decode_batch(&body).unwrap();
-    let is_later = |command: &Command| command.action == later_command().action;
+    let is_later =
+        |Command { action, .. }: &Command| *action == later_command().action || action.min_level() == NEWEST_LEVEL;
     if matches!(fake.mode(), Mode::Earlier | Mode::EarlierAndStarting) && batch.commands.iter().any(is_later) {
         return (StatusCode::BAD_REQUEST, vec![]);
     }
     let ids: Vec<CommandId> = batch.commands.iter().map(|command| command.id).collect();
     fake.batches.lock().unwrap().push(ids);
+    fake.actions.lock().unwrap().extend(batch.commands.iter().map(|command| command.action.clone()));
     let answer = |command: Command| match fake.mode() {
         Mode::Overloaded => Err(NotPlaced::Overloaded),
         Mode::Unknown => Err(NotPlaced::Unknown),

@@ -1,8 +1,11 @@
 //! Holds back the commands and reads that need a higher feature level than a store or a replica has, and answers them
-//! with `UpgradeRequired`.
+//! with `UpgradeRequired`. A command that needs that level only for its hints is sent without them.
 
 use super::{Answer, Command, Data, Outcome, ReadScope, Request, Response, Submitted};
-use crate::{NodeId, Revision, Version, protocol};
+use crate::{NodeId, Revision, Version, levels::Gate, protocol};
+
+/// The previous release cannot decode the hints that [`Action::drop_answers`](super::Action::drop_answers) clears.
+const ANSWERS: Gate = Gate::since(12);
 
 /// Records what was removed from or replaced in a request to suit a lower feature level, so that the response can be
 /// completed afterwards. The remaining commands of a batch are still executed.
@@ -15,8 +18,17 @@ pub struct Downgrade {
 }
 
 impl Downgrade {
-    /// Removes the commands that need a feature level above `level`, and records their positions.
+    /// Clears the hints that a store or a server of feature level `level` cannot decode.
+    pub fn drop_answers(command: &mut Command, level: u8) {
+        if !ANSWERS.is_open_at(level) {
+            command.action.drop_answers();
+        }
+    }
+
+    /// Clears the hints that `level` lacks. Then removes the commands that still need a higher feature level, and
+    /// records their positions.
     pub fn to_level(commands: &mut Vec<Command>, level: u8) -> Self {
+        commands.iter_mut().for_each(|command| Self::drop_answers(command, level));
         let levels = commands.iter().map(|command| command.action.min_level()).enumerate();
         let held_back = levels.filter(|(_, needed)| *needed > level).collect();
         commands.retain(|command| command.action.min_level() <= level);
@@ -81,8 +93,9 @@ mod tests {
     use super::*;
     use crate::{
         CommandId, KeyOrigin,
+        levels::{NEWEST_LEVEL, OLDEST_LIVE_LEVEL},
         protocol::ReadAt,
-        v2::{Action, HoldRelease, ItemQuery},
+        v2::{Action, HoldRelease, ItemQuery, Return},
     };
 
     /// A level below that of `ReleaseHolds` and of the filter for kits, which stand for the additions of a release.
@@ -112,6 +125,19 @@ mod tests {
             let expected = Submitted { leader: 2, answers: answers.cloned().collect() };
             assert_eq!(downgrade.response(2, response), Response::Submitted(expected));
         }
+    }
+
+    #[test]
+    fn only_the_previous_release_gets_a_command_without_its_hints() {
+        let plain = Return::new(CommandId(1), Vec::new(), true);
+        let hinted = Return { shipped: true, states_restock: true, ..plain.clone() };
+        let request = |units| Request::Submit {
+            commands: vec![Command::new(CommandId(2), KeyOrigin::Client, 0, Action::Return(units))],
+            wait_ms: 1,
+        };
+        assert!(Downgrade::request_for_level(&request(hinted.clone()), NEWEST_LEVEL).is_none());
+        let (sent, _) = Downgrade::request_for_level(&request(hinted), OLDEST_LIVE_LEVEL).unwrap();
+        assert_eq!(sent, request(plain));
     }
 
     #[test]
