@@ -19,6 +19,7 @@ pub mod integrity;
 pub mod leadership;
 pub mod members;
 pub mod notes;
+pub mod old_clients;
 pub mod preferred_leader;
 pub mod programs;
 pub mod proposals;

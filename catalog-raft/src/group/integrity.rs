@@ -302,10 +302,12 @@ impl IntegrityMonitor {
         }
     }
 
-    /// Encodes a report followed by the operators' notes. Later versions may append more.
+    /// Encodes a report followed by the operators' notes and the names of this replica's old clients. Later versions
+    /// may append more.
     fn with_notes(&self, report: &ReplicaReport) -> Vec<u8> {
         let mut bytes = encode(report);
         encode_onto(&mut bytes, &self.notes.get());
+        encode_onto(&mut bytes, &self.programs.old_clients.names());
         bytes
     }
 }

@@ -1,12 +1,18 @@
-//! Tracks which program version each replica runs, as announced in its handshake.
+//! Tracks which program version each replica runs, as announced in its handshake, and which old clients it has.
 
-use std::{collections::BTreeMap, sync::Mutex, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Mutex,
+    time::Duration,
+};
 
 use catalog_model::NodeId;
 use catalog_net::frame::ReplicaProgram;
 use catalog_rules::Level;
 use cluster_config::hint;
 use tokio::time::{Instant, sleep};
+
+use super::old_clients::OldClients;
 
 /// How long a replica counts as running after its last report. Reports come every second.
 const HEARD_WITHIN: Duration = Duration::from_secs(5);
@@ -18,25 +24,50 @@ const FIRST_HEARD_WITHIN: Duration = Duration::from_secs(3);
 #[derive(Debug)]
 pub struct Programs {
     started: Instant,
-    known: Mutex<BTreeMap<NodeId, (ReplicaProgram, Instant)>>,
+    known: Mutex<BTreeMap<NodeId, Heard>>,
+    /// This replica's own clients of the previous release.
+    pub old_clients: OldClients,
+}
+
+/// A replica's last report.
+#[derive(Debug)]
+struct Heard {
+    program: ReplicaProgram,
+    old_clients: Vec<String>,
+    at: Instant,
+}
+
+impl Heard {
+    fn is_recent(&self) -> bool {
+        self.at.elapsed() < HEARD_WITHIN
+    }
 }
 
 impl Default for Programs {
     fn default() -> Self {
-        Self { started: Instant::now(), known: Mutex::default() }
+        Self { started: Instant::now(), known: Mutex::default(), old_clients: OldClients::default() }
     }
 }
 
 impl Programs {
-    /// Records that the replica `id` is up and runs `program`.
-    pub fn heard(&self, id: NodeId, program: &ReplicaProgram) {
-        self.known.lock().expect(NOT_POISONED).insert(id, (program.clone(), Instant::now()));
+    /// Records that the replica `id` is up, runs `program`, and has these clients of the previous release.
+    pub fn heard(&self, id: NodeId, program: &ReplicaProgram, old_clients: Vec<String>) {
+        let heard = Heard { program: program.clone(), old_clients, at: Instant::now() };
+        self.known.lock().expect(NOT_POISONED).insert(id, heard);
     }
 
     /// The program of the replica `id`, or `None` if that replica has not reported recently.
     pub fn of(&self, id: NodeId) -> Option<ReplicaProgram> {
         let known = self.known.lock().expect(NOT_POISONED);
-        known.get(&id).filter(|(_, heard)| heard.elapsed() < HEARD_WITHIN).map(|(program, _)| program.clone())
+        known.get(&id).filter(|heard| heard.is_recent()).map(|heard| heard.program.clone())
+    }
+
+    /// The names of the clients of the previous release that are connected to any replica.
+    pub fn old_clients_anywhere(&self) -> BTreeSet<String> {
+        let own = self.old_clients.names();
+        let known = self.known.lock().expect(NOT_POISONED);
+        let reported = known.values().filter(|heard| heard.is_recent()).flat_map(|heard| &heard.old_clients);
+        reported.cloned().chain(own).collect()
     }
 
     /// Waits until the replicas `others` have had time to report. Just after startup, they would wrongly appear to be
@@ -80,7 +111,7 @@ mod tests {
         let (started, programs) = (Instant::now(), Programs::default());
         let report = async {
             sleep(Duration::from_secs(2)).await;
-            programs.heard(2, &program);
+            programs.heard(2, &program, Vec::new());
         };
         let look = async {
             programs.wait_for_first_reports(&[2]).await;

@@ -1,5 +1,6 @@
 //! Raises the group's feature level once all members run a program that supports a newer level. Until then, a member
-//! can be rolled back to its previous program.
+//! can be rolled back to its previous program. While a client of the previous release is connected to any member, only
+//! an operator raises the level.
 
 use std::{sync::Arc, time::Duration};
 
@@ -7,6 +8,7 @@ use catalog_model::protocol::{Refusal, Release, Response, Rise, Upgrade, Upgrade
 use catalog_net::{frame::ReplicaProgram, next_tick};
 use catalog_rules::Level;
 use openraft::async_runtime::watch::WatchReceiver;
+use tokio::time::Instant;
 
 use super::{
     clocks::now_ms,
@@ -23,6 +25,9 @@ use crate::{
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long all members must have run the new program before the feature level is raised automatically.
 const TRIAL_MS: u64 = 24 * 60 * 60 * 1000;
+/// How long nothing must have stood in the way of an automatic rise. An old client that is restarting, or that starts
+/// after the replicas, connects within this time.
+const CLEAR_FOR: Duration = Duration::from_secs(15);
 
 #[derive(Debug)]
 pub struct Upgrades {
@@ -42,11 +47,18 @@ pub struct Upgrades {
 impl Upgrades {
     /// Raises the feature level when that is due and this replica leads. Never returns.
     pub async fn run(&self) {
+        let mut clear_since = Instant::now();
         loop {
             next_tick(POLL_INTERVAL).await;
-            if self.raft.is_leader()
-                && self.state.is_live()
-                && let Rise::In { level, ms: 0 } = self.look().rise
+            let rise = (self.raft.is_leader() && self.state.is_live()).then(|| self.look().rise);
+            let Some(Rise::In { level, ms }) = rise else {
+                clear_since = Instant::now();
+                continue;
+            };
+            // A replica that has never run another program has had no old clients to wait for.
+            let is_clear = self.identity.since_ms == 0 || clear_since.elapsed() >= CLEAR_FOR;
+            if ms == 0
+                && is_clear
                 && let Err(refusal) = self.raise(level).await
             {
                 tracing::debug!(%refusal, "the group has not risen to level {level}");
@@ -64,9 +76,9 @@ impl Upgrades {
         let membership = self.raft.metrics().borrow_watched().membership_config.membership().clone();
         let others: Vec<_> = membership.nodes().map(|(id, _)| *id).filter(|id| *id != self.identity.id).collect();
         self.programs.wait_for_first_reports(&others).await;
-        let upgrade = self.look();
+        let upgrade = self.look_at_members();
         let done = match (step, &upgrade.rise) {
-            (UpgradeStep::Look, _) | (UpgradeStep::Finish, Rise::Done) => return Response::Upgrade(Box::new(upgrade)),
+            (UpgradeStep::Look, _) | (UpgradeStep::Finish, Rise::Done) => Ok(()),
             (UpgradeStep::Hold, _) => {
                 self.notes.add(Notes { held_at: upgrade.level, backup: None });
                 Ok(())
@@ -90,10 +102,27 @@ impl Upgrades {
         }
         self.proposals.raise(level).await?;
         tracing::info!("the group has risen to level {}", level as u8);
+        for name in self.programs.old_clients_anywhere() {
+            tracing::warn!("{name:?} still runs the previous release, and cannot pass on all answers: upgrade it");
+        }
         Ok(())
     }
 
+    /// The state of the upgrade. Once all members are ready, it waits for the clients of the previous release.
     fn look(&self) -> Upgrade {
+        let mut upgrade = self.look_at_members();
+        if let Rise::Held(_) | Rise::In { .. } = upgrade.rise {
+            let mut clients = self.programs.old_clients_anywhere();
+            // Replicas are each other's clients too, and a report may be older than a replica's restart.
+            clients.retain(|name| upgrade.releases.iter().all(|release| release.node != *name));
+            if !clients.is_empty() {
+                upgrade.rise = Rise::Waits(clients.into_iter().collect());
+            }
+        }
+        upgrade
+    }
+
+    fn look_at_members(&self) -> Upgrade {
         let membership = self.raft.metrics().borrow_watched().membership_config.membership().clone();
         let program = |id| if id == self.identity.id { Some(self.identity.program()) } else { self.programs.of(id) };
         let members: Vec<_> = membership.nodes().map(|(id, peer)| (*id, peer.name.clone(), program(*id))).collect();

@@ -160,6 +160,7 @@ impl Peers {
                 }
             }
             Purpose::Client => {
+                let _old_client = self.upgrades.programs.old_clients.enter(&hello);
                 let announced = hello.program.as_ref().map(|program| program.newest_level);
                 self.requests(&actor, holder, announced, reader, writer).await
             }

@@ -45,6 +45,8 @@ pub enum Rise {
     /// The group is already at the newest feature level that its members support.
     Done,
     /// The feature level cannot rise until the named members respond, or run a release that supports a newer level.
+    /// Once all members do, the names are those of connected clients of the previous release, such as front ends. These
+    /// keep the level from rising by itself, but do not prevent [`UpgradeStep::Finish`].
     Waits(Vec<String>),
     /// The group moves to this feature level when an operator finishes the upgrade.
     Held(u8),

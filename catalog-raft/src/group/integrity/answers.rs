@@ -44,8 +44,13 @@ impl IntegrityMonitor {
     /// replica's time.
     pub async fn answer(&self, raft: &Raft, program: Option<&ReplicaProgram>, payload: &[u8]) -> io::Result<Vec<u8>> {
         let (report, rest): (ReplicaReport, _) = decode_first(payload)?;
+        let mut old_clients = Vec::new();
         if !rest.is_empty() {
-            self.notes.add(decode_first::<Notes>(rest)?.0);
+            let (notes, rest) = decode_first::<Notes>(rest)?;
+            self.notes.add(notes);
+            if !rest.is_empty() {
+                old_clients = decode_first::<Vec<String>>(rest)?.0;
+            }
         }
         let membership = raft.metrics().borrow_watched().membership_config.membership().clone();
         let name = name_of(&membership, report.id);
@@ -68,7 +73,9 @@ impl IntegrityMonitor {
             Some(reason) => tracing::warn!("refuses {name}: {reason}"),
             None => {
                 self.remember(&report);
-                program.into_iter().for_each(|program| self.programs.heard(report.id, program));
+                if let Some(program) = program {
+                    self.programs.heard(report.id, program, old_clients);
+                }
             }
         }
         let mut answer = encode(&ReportAnswer { report: self.report().await, refusal, is_undecided: is_missed });

@@ -9,13 +9,15 @@ use server_kit::table::table;
 use tokio::time::Instant;
 
 use super::{Tools, operate};
-use crate::{cli::UpgradeAction, failure::Failure};
+use crate::{cli::UpgradeAction, failure::Failure, output::warn};
 
 #[derive(Debug, Serialize)]
 struct Shown<'a> {
     /// The cluster's feature level: the version of the rules by which the replicas apply log entries.
     level: u8,
     replicas: Vec<Replica<'a>>,
+    /// The connected programs of the previous release, other than replicas, that the upgrade waits for.
+    old_clients: &'a [String],
     /// A sentence that says what happens next in the upgrade.
     next: String,
 }
@@ -32,21 +34,25 @@ struct Replica<'a> {
 
 pub async fn upgrade(tools: &mut Tools, action: Option<UpgradeAction>) -> Result<(), Failure> {
     let catalog = operate::catalog(tools)?;
+    let deadline = Instant::now() + tools.store.timeout();
     let step = match action {
         None => UpgradeStep::Look,
         Some(UpgradeAction::Finish) => UpgradeStep::Finish,
         Some(UpgradeAction::Hold) => UpgradeStep::Hold,
     };
-    let upgrade = match catalog.upgrade(step, Instant::now() + tools.store.timeout()).await {
-        Ok(Ok(upgrade)) => upgrade,
-        Ok(Err(why)) => return Err(Failure::refused(why)),
-        Err(error @ Error::Refused(_)) => return Err(operate::unreachable_error(&error)),
-        Err(Error::Unknown) => {
-            return Err(Failure::unknown("timed out waiting for a response: see catalogctl upgrade, and run it again"));
-        }
+    let before = match step {
+        UpgradeStep::Finish => Some(answered(catalog.upgrade(UpgradeStep::Look, deadline).await)?),
+        UpgradeStep::Look | UpgradeStep::Hold => None,
     };
-    let Upgrade { level, releases, rise } = &upgrade;
-    let next = next(*level, rise);
+    let upgrade = answered(catalog.upgrade(step, deadline).await)?;
+    for name in before.iter().flat_map(old_clients) {
+        warn(format_args!(
+            "{name} still runs the previous release: upgrade it now, because the store refuses some counts and returns \
+             that go through it"
+        ));
+    }
+    let Upgrade { level, releases, .. } = &upgrade;
+    let next = next(&upgrade);
     if tools.out.is_json() {
         let replicas = releases.iter().map(|release| Replica {
             node: &release.node,
@@ -54,7 +60,8 @@ pub async fn upgrade(tools: &mut Tools, action: Option<UpgradeAction>) -> Result
             commit: release.program.as_ref().and_then(|(version, _)| split_version(version).1),
             newest_level: release.program.as_ref().map(|(_, newest)| *newest),
         });
-        return tools.out.json(&Shown { level: *level, replicas: replicas.collect(), next });
+        let old_clients = old_clients(&upgrade);
+        return tools.out.json(&Shown { level: *level, replicas: replicas.collect(), old_clients, next });
     }
     let row = |release: &Release| {
         let ((version, commit), newest) = match &release.program {
@@ -68,15 +75,38 @@ pub async fn upgrade(tools: &mut Tools, action: Option<UpgradeAction>) -> Result
     tools.out.line(next)
 }
 
+fn answered(response: Result<Result<Upgrade, String>, Error>) -> Result<Upgrade, Failure> {
+    match response {
+        Ok(upgrade) => upgrade.map_err(Failure::refused),
+        Err(error @ Error::Refused(_)) => Err(operate::unreachable_error(&error)),
+        Err(Error::Unknown) => {
+            Err(Failure::unknown("timed out waiting for a response: see catalogctl upgrade, and run it again"))
+        }
+    }
+}
+
+/// The names that the upgrade waits for, unless they are those of replicas.
+fn old_clients(upgrade: &Upgrade) -> &[String] {
+    match &upgrade.rise {
+        Rise::Waits(names) if upgrade.releases.iter().all(|release| !names.contains(&release.node)) => names,
+        _ => &[],
+    }
+}
+
 /// Splits a version such as `0.1.0+8f07379abc` into the release and the commit.
 fn split_version(version: &str) -> (&str, Option<&str>) {
     version.split_once('+').map_or((version, None), |(release, commit)| (release, Some(commit)))
 }
 
-/// Describes what happens next in the upgrade of a cluster at feature level `level`.
-fn next(level: u8, rise: &Rise) -> String {
+/// Describes what happens next in the upgrade.
+fn next(upgrade: &Upgrade) -> String {
+    let Upgrade { level, rise, .. } = upgrade;
     match rise {
         Rise::Done => format!("the group is at level {level}: no upgrade is under way"),
+        Rise::Waits(names) if !old_clients(upgrade).is_empty() => format!(
+            "the group stays at level {level} while programs of the previous release are connected: upgrade or stop {}",
+            names.join(" and ")
+        ),
         Rise::Waits(names) => {
             format!("the group stays at level {level} until {} runs the new version too", names.join(" and "))
         }
