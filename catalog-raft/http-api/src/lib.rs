@@ -14,6 +14,7 @@ pub mod items;
 pub mod journal;
 pub mod json;
 pub mod key;
+mod level_eleven;
 mod line_ids;
 pub mod locations;
 mod notes;

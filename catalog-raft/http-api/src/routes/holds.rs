@@ -13,6 +13,8 @@ use crate::{
     backend::{Read, request::Call},
     body::{MAX_BODY, check_identifier, parse},
     json::{Hold, HoldChange, HoldPage, HoldPurchase, HoldState, NewHold, Order},
+    key::Key,
+    level_eleven,
     locations::sourcing,
     openapi::parameters::*,
     page::{parse_customer, parse_hold_query, parse_number, parse_reference},
@@ -194,5 +196,6 @@ async fn buy(mut call: Call) -> Handled {
         (false, true) => Action::BuyHoldWith(purchase),
         (false, false) => Action::BuyHold { hold: purchase.hold },
     };
-    call.write(action, None, placed).await
+    let decided = level_eleven::write(&call, action, &Key::made()).await?;
+    Ok(call.write_response(decided, None, placed))
 }

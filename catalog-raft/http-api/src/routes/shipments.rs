@@ -11,6 +11,7 @@ use crate::{
     backend::{Read, request::Call},
     body::MAX_BODY,
     json::{NewReallocation, NewShipment, Order, ShipmentCancellation, ShipmentChange, ShipmentList, StockWarning},
+    level_eleven,
     openapi::parameters::*,
     page::digits,
     problem::Problem,
@@ -109,7 +110,10 @@ async fn change(mut call: Call) -> Handled {
 )]
 async fn cancel(mut call: Call) -> Handled {
     let body = call.body().await?;
-    call.write(parse_cancellation(named(&call)?, call.content_type(), &body)?, Some(&call.key()?), order).await
+    let action = parse_cancellation(named(&call)?, call.content_type(), &body)?;
+    let key = call.key()?;
+    let decided = level_eleven::write(&call, action, &key).await?;
+    Ok(call.write_response(decided, Some(&key), order))
 }
 
 /// Moves unshipped units of an order to another location: all listed units or none

@@ -13,6 +13,7 @@ use crate::{
     body::{MAX_BATCH_BODY, MAX_BODY},
     items::{parse_count, parse_counts},
     json::{Counted, Stock, StockBatch, StockCount, StockWarning},
+    level_eleven,
     notes::{count_warnings, notes_of},
     openapi::parameters::*,
     refusals::refusal,
@@ -73,7 +74,7 @@ async fn submit(
         Action::CountStock(count) => count.rows.first().map_or(0, |row| row.on_hand),
         _ => 0,
     };
-    let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;
+    let decided = level_eleven::write(call, action, &key).await?;
     let orders = match decided.as_ref().map(|placed| (placed.answer.version, placed.answer.outcome.plain())) {
         Ok((version, Outcome::WarehouseRefused(why))) if why.fault == WarehouseFault::BelowCommitted => {
             committed_orders(call, why, version.revision).await
