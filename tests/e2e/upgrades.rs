@@ -10,6 +10,8 @@ use tests::{
 
 use crate::shop::{Customers, Shop, some_buys};
 
+mod answers;
+mod old_clients;
 mod real_programs;
 
 async fn level(shop: &Shop<'_>, node: &str) -> Value {

@@ -3,6 +3,7 @@
 //! A test with `from_1_2_0` in its path needs that release, and runs with `make test-upgrade FROM=04c470fa`. The others
 //! run with `make test-upgrade` and `make test-full`, except for that of arm64.
 
+mod answers;
 mod arm64;
 mod failed_entry;
 mod from_1_2_0;
@@ -97,6 +98,12 @@ async fn servers_with_tls_and_an_archive_are_upgraded_under_load_and_can_go_back
     let snapshots = cluster.log("catalog-1").matches("installing the snapshot").count();
     assert!(snapshots >= 3, "catalog-1 must catch up from a snapshot after each of its restarts");
     wait_for_level(cluster, &Shop::new(cluster), EARLIER_LEVEL).await;
+    eventually("the upgrade waits for the old servers", || async {
+        let said = cluster.ctl(&["upgrade"]).await;
+        ensure!(said.contains("upgrade or stop frontend-2 and order-2"), "{said}");
+        Ok(())
+    })
+    .await;
     finish(cluster).await;
     // order-2 and frontend-2 still run the old programs.
     wait_for_progress(cluster).await;
