@@ -177,7 +177,7 @@ fn tracking_asks_for_a_count_of_each_shelf() {
     let shelves = |desk: &Desk| ["/locations/0/on_hand", "/locations/1/on_hand"].map(|pointer| figure(desk, pointer));
     let desk = shop(&before);
     run(&desk.store, "change 1 --tracked yes").expect(1).says("--track");
-    answer(&desk, "change 1 --tracked yes --title Cup", &["2", "4", "y", "y"]).expect(0).prints("title     Cup");
+    answer(&desk, "change 1 --tracked yes --title Cup", &["2", "y", "4", "y"]).expect(0).prints("title     Cup");
     assert_eq!(shelves(&desk), [2, 4]);
     run(&desk.store, "buy 1x7").expect(1);
 
