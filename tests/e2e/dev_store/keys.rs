@@ -38,10 +38,9 @@ async fn writes_that_move_stock_or_money_count_once_however_late_they_are_retrie
         for ((key, line, body), first) in requests(WRITES).zip(&first_answers) {
             let retry = store.send_under(key, line, body).await.expect(first.status);
             assert_eq!(retry.header("idempotent-replayed"), Some("true"), "{key}");
-            assert_eq!(retry.revision(), first.revision(), "{key}");
             // A retry about an order shows that order as it is now.
             if !line.contains("/v1/orders/") {
-                assert_eq!(retry.json(), first.json(), "{key}");
+                assert_eq!((retry.revision(), retry.json()), (first.revision(), first.json()), "{key}");
             }
         }
         assert_eq!(store.facts().await, before);

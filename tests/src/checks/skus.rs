@@ -23,7 +23,8 @@ const COUNT_NEEDED: &str = "count-needed";
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct State {
     items: BTreeMap<Item, Variant>,
-    /// What was committed while its item was not tracked. It leaves the quantity when tracking starts.
+    /// What was committed while its item was not tracked. It leaves the quantity when tracking starts, and what the
+    /// quantity does not cover stays owed.
     owed: BTreeMap<Item, u64>,
     /// The untracked items of which units were sold without a record.
     unfollowed: BTreeSet<Item>,
@@ -123,14 +124,17 @@ fn apply(
                 return Err(COUNT_NEEDED);
             }
             variant.tracked = None;
-            variant.quantity = variant.quantity.saturating_sub(owed.remove(&item).unwrap_or(0));
+            pay(variant, owed);
             unfollowed.remove(&item);
         }
         SkuCommand::CountAndTrack(item, units) => {
             let variant = state.get_mut(&item).ok_or(UNKNOWN)?;
-            variant.tracked = None;
+            // The count of an untracked item replaces all that was recorded since its last one.
+            if variant.tracked.take().is_some() {
+                owed.remove(&item);
+            }
             variant.quantity = units;
-            owed.remove(&item);
+            pay(variant, owed);
             unfollowed.remove(&item);
         }
         SkuCommand::Order(sku, units) => {
@@ -148,6 +152,14 @@ fn apply(
         }
     }
     Ok(SkuOutcome::Changed)
+}
+
+fn pay(variant: &mut Variant, owed: &mut BTreeMap<Item, u64>) {
+    let Some(debt) = owed.remove(&variant.item_number) else { return };
+    if debt > variant.quantity {
+        owed.insert(variant.item_number, debt - variant.quantity);
+    }
+    variant.quantity = variant.quantity.saturating_sub(debt);
 }
 
 #[cfg(test)]
@@ -220,6 +232,16 @@ mod tests {
         assert!(check(&history, &ledger).is_err());
         history.sku_reads[0].items[0].quantity = 0;
         assert_eq!(check(&history, &ledger), Ok(10));
+
+        // 6 of the 9 units are owed, and a count pays them first.
+        history.sku_writes.push(SkuWrite {
+            key: Uuid::from_u128(9),
+            command: CountAndTrack(203, 8),
+            decision: Some((8, Changed)),
+        });
+        history.sku_reads[0].revision = 8;
+        history.sku_reads[0].items[0].quantity = 2;
+        assert_eq!(check(&history, &ledger), Ok(11));
     }
 
     #[test]
