@@ -95,6 +95,12 @@ async fn oscar_sells_through_the_store() {
     passes(unittest_on(&cluster, &path).args(["oscar_baskets", "oscar_checkout"])).await;
 }
 
+#[tokio::test]
+async fn oscar_passes_the_questions_of_the_store_to_the_staff() {
+    let Some(path) = python_path(&["python-clients", "python-oscar"]) else { return };
+    passes(unittest(&path).arg("oscar_questions")).await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn oscar_has_the_true_stock_after_a_restore() {
     let Some(path) = python_path(&["python-clients", "python-oscar"]) else { return };
@@ -151,6 +157,8 @@ async fn the_javascript_library_keeps_its_released_names() {
 
 async fn scenarios(library: &str) {
     let Some(path) = python_path(&["python-clients"]) else { return };
+    // These need a store of their own, because they change its currency.
+    passes(unittest(&path).arg("scenarios_questions").env("LIBRARY", library)).await;
     passes(unittest(&path).args(SCENARIOS).env("LIBRARY", library)).await;
 }
 

@@ -65,8 +65,6 @@ class Baskets(Shop):
         self.assert_stock(1)
 
     def test_returns_and_cancellations_take_the_right_line_of_a_sku(self) -> None:
-        self.addCleanup(cluster.send, "PATCH", "/v1/shop", {"strict_stock": False})
-        cluster.send("PATCH", "/v1/shop", {"strict_stock": True})
         order = factories.create_order(basket=self.at_two_prices())
         self.record(order, "shipped", 2)
         self.record(order, "shipped", position=1)

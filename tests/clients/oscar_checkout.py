@@ -2,6 +2,7 @@
 
 import io
 import os
+import re
 import unittest
 import uuid
 from contextlib import AbstractContextManager
@@ -141,6 +142,21 @@ class Shop(unittest.TestCase):
         call_command("sync_store", stdout=(printed := io.StringIO()))
         return printed.getvalue()
 
+    def count(self, on_shelf: int) -> None:
+        count = {"on_shelf": on_shelf, "if_on_shelf": cluster.stock(self.item)["on_shelf"]}
+        self.assertIn("revision", cluster.send("PUT", f"/v1/items/{self.item['item_number']}/stock", count))
+
+    def question(self, order: Any) -> str:
+        """The name of the question with which `sync_store` fails."""
+        printed = io.StringIO()
+        with self.assertLogs(level="ERROR"):
+            self.assertRaisesRegex(CommandError, order.number, call_command, "sync_store", stdout=printed)
+        [name] = re.findall(rf"manage.py answer_store {order.number} (\w+) --restock", printed.getvalue())
+        return str(name)
+
+    def answer(self, order: Any, question: str, restock: str) -> None:
+        call_command("answer_store", order.number, question, "--restock", restock, stdout=io.StringIO())
+
     def change_item(self, **change: Any) -> None:
         self.assertIn("revision", cluster.send("PATCH", f"/v1/items/{self.item['item_number']}", change))
 
@@ -276,14 +292,12 @@ class Checkout(Shop):
         self.assertIn("place a new order", self.set_status(order, "Pending"))
 
     def test_a_cancellation_does_not_restock_what_the_store_has_shipped(self) -> None:
-        self.addCleanup(cluster.send, "PATCH", "/v1/shop", {"strict_stock": False})
-        for is_strict, in_oscar, in_store in [(False, 0, 1), (True, 0, 1), (True, 1, 1)]:
-            cluster.send("PATCH", "/v1/shop", {"strict_stock": is_strict})
+        for in_oscar in (0, 1):
             self.sell(2 + in_oscar)
             order = self.bought(self.at_preview(2 + in_oscar))
             if in_oscar:
                 self.ship(order, in_oscar)
-            parcel = {"lines": [{"sku": self.item["sku"], "quantity": in_store}]}
+            parcel = {"lines": [{"sku": self.item["sku"], "quantity": 1}]}
             cluster.send("POST", f"/v1/orders/{self.in_store(order)[0]['id']}/shipments", parcel)
             self.set_status(order, "Cancelled")
             self.sync()

@@ -71,6 +71,37 @@ class Restore(Shop):
         self.assert_money(lost, 3598)
         self.assert_stock(6, committed=18)
 
+    def test_an_answer_is_lost_with_its_count(self) -> None:
+        self.sell(2)
+        order = self.bought(self.at_preview())
+        self.ship(order, 1)
+        self.sync()
+        restore = cluster.back_up()
+        self.count(2)
+        with self.assertLogs(level="ERROR"):
+            self.record(order, "returned")
+        self.answer(order, self.question(order), "no")
+        restore()
+        self.sync()
+        self.assert_stock(2)
+
+    def test_a_question_about_a_reopened_order_holds_up_no_checkout(self) -> None:
+        self.sell(3)
+        order = self.bought(self.at_preview())
+        shipments = f"/v1/orders/{self.in_store(order)[0]['id']}/shipments"
+        cluster.send("POST", shipments, {})
+        self.sync()
+        restore = cluster.back_up()
+        cluster.send("POST", f"{shipments}/1/cancel", {})
+        self.set_status(order, "Cancelled")
+        self.set_status(order, "Pending")
+        restore()
+        question = self.question(order)
+        self.bought(self.at_preview())
+        self.answer(order, question, "yes")
+        self.assertEqual([sold["state"] for sold in self.in_store(order)], ["cancelled", "placed"])
+        self.assert_stock(1, committed=2)
+
     def test_a_checkout_writes_with_buy_and_price_alone(self) -> None:
         self.sell_packs(6)
         self.addCleanup(store.cache_clear)

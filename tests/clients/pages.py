@@ -44,7 +44,7 @@ class Pages(unittest.TestCase):
         for item in session.globs["copy"].values():
             del item["sellable"]  # A plain list lacks it.
         self.assertEqual(session.globs["copy"], {item.item_number: item for item in store.items.list(on_sale="any")})
-        self.assertEqual([item.quantity for item in session.globs["copy"].values() if item.sku], [11])
+        self.assertEqual([item.quantity for item in session.globs["copy"].values() if item.sku], [12])
 
     def test_the_route_for_fastapi(self) -> None:
         item, route = cluster.new_item(), blocks("docs/libraries.md", "py")[0]

@@ -97,10 +97,11 @@ class Channels(Scenario):
         self.assertIn(item["item_number"], self.numbers(promised=True))
         order = self.call("orders.create", lines(item, 2), key=new_key())["id"]
         self.fails("NotOnShelf", "orders.ship", order)
-        [warning] = self.call("items.update", item["sku"], add_quantity=1)["warnings"]
-        self.assertEqual(warning["code"], "delivery-unclear")
+        self.fails("DeliveryUnclear", "items.update", item["sku"], add_quantity=1)
+        self.call("items.update", item["sku"], add_quantity=1, arrived=True)
         self.call("stock.batch", [{"sku": item["sku"], "add_quantity": 1, "arrived": True}])
-        self.assertEqual(self.call("stock.count", item["sku"], on_shelf=1, accept_shortage=True)["owed"], 1)
+        counted = self.call("stock.count", item["sku"], on_shelf=1, if_on_shelf=2, accept_shortage=True)
+        self.assertEqual(counted["owed"], 1)
         self.call("orders.ship", order, lines=lines(item), **{"from": "main"})
         self.fails("ShipmentsChanged", "orders.ship", order, lines=lines(item), key=new_key(), if_shipped=0)
         self.fails("ReturnsChanged", "orders.take_back", order, key=new_key(), if_returned=1)

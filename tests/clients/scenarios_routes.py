@@ -85,7 +85,7 @@ class Routes(Scenario):
         key = new_key()
         six = self.call("items.create", title="Six", topic="Beer", cost=1799, sku=key, parts=lines(can, 6))
         self.assertEqual((six["quantity"], six["in_stock"]), (3, True))
-        self.fails("ItemIsKit", "stock.count", six["sku"], on_hand=1)
+        self.fails("ItemIsKit", "stock.count", six["sku"], on_hand=1, if_on_hand=3)
         short = self.fails("OutOfStock", "holds.create", lines(six, 4), key=new_key())
         self.assertEqual(short["problem"]["kit"], six["item_number"])
         wanted = [*lines(six), {"id": "ü/2", "sku": can["sku"], "quantity": 3, "total": 1000}]

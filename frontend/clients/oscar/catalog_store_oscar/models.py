@@ -26,6 +26,8 @@ class Attempt(models.Model):
 
     Restoring the store from a backup can undo their cancellation.
     """
+    answers = models.JSONField(default=dict)
+    """For each question of the store, by its name: whether to restock the units, or None until a person has said."""
 
 
 class FeedPosition(models.Model):

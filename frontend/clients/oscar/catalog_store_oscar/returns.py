@@ -11,12 +11,13 @@ from .matching import Match, Units, by_item, matches
 def next_return(order: Any, sold: types.Order) -> params.NewReturn | None:
     """Returns the next return that the store lacks, or None.
 
-    A return identifies its order line, because one SKU may have been sold at several prices.
+    A return identifies its order line, because one SKU may have been sold at several prices. It never has
+    `restock`, because True would claim that no count has included the units.
     """
     lines = matches(order, sold)
     for line in lines:
         if units := line.units(line.returned) - line.taken_back:
-            return _request(line, units)
+            return {**_request(line, units), "unshipped": False}
     if order.status not in setting("CANCELLED_STATUSES"):
         return None
     if sold.to_ship:

@@ -31,7 +31,7 @@ from catalog_store import (
     types,
 )
 
-from . import amounts, feed, matching, refunds, returns
+from . import amounts, feed, matching, questions, refunds, returns
 from .conf import setting, store
 from .models import Attempt
 
@@ -202,8 +202,11 @@ def _send(attempt: Attempt, order: Any) -> None:
     """Sends whatever the store's order lacks compared with Oscar's order. Safe to repeat after any failure."""
     key, units = str(attempt.key), Counter[str](attempt.units)
     shipped, is_cancelled = shipped_units(order) & units, order.status in setting("CANCELLED_STATUSES")
+    # A restore may have undone the cancellation of an order that this one replaces.
+    for former in attempt.former_keys:
+        questions.cancel(attempt, former)
     if is_cancelled and not shipped and not has_parcels(attempt):
-        store().orders.cancel(key)
+        questions.cancel(attempt, key)
         return
     sold = _buy(attempt, order)
     # Idempotency keys are derived from the order's state, so a duplicate of a request in flight takes effect once.
@@ -213,15 +216,18 @@ def _send(attempt: Attempt, order: Any) -> None:
         # A cancelled shipment has consumed its idempotency key, so the new key includes the cancelled shipment's id.
         undone = [one.id for one in sold.shipments or [] if one.cancelled][-1:]
         sold = _ship(key, parcel, f"{key}.shipment.{_digest([sold.shipped, undone])}")
-    # For a partly shipped order, send the unshipped rest as a return: a cancellation would restock shipped units too.
+    # For a partly shipped order, send the unshipped rest as a return: a cancellation would take back shipped units too.
     while back := returns.next_return(order, sold):
-        state = _digest([sold.to_ship, sold.returned])
-        sold = _changed(sold, store().orders.take_back(key, key=f"{key}.return.{state}", **back))
+        # The key includes the request, which can grow while a refusal is remembered. So `if_returned` must keep an
+        # earlier request that is still in flight from taking effect too.
+        back["if_returned"] = matching.by_item(sold.returned).total()
+        state = _digest([sold.to_ship, sold.returned, back])
+        sold = _changed(sold, questions.take_back(attempt, f"{key}.return.{state}", back))
     # If the store tracks no shipments and `RETURNED_EVENTS` is empty, the store's returns do not show whether the
     # unshipped rest was already taken back. A fixed idempotency key makes this return happen once.
     if is_cancelled and not sold.fulfilment and not setting("RETURNED_EVENTS"):
         if rest := returns.unshipped_lines(order, sold):
-            sold = store().orders.take_back(key, lines=rest, key=f"{key}.rest")
+            sold = questions.take_back(attempt, f"{key}.rest", {"lines": rest})
     # Refunds are sent last, so that the stock is correct even if the store refuses a refund.
     while refund := refunds.next_refund(order, sold):
         state = f"{sold.refunded or 0}.{sold.returned_total or 0}"
