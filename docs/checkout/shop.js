@@ -3,7 +3,7 @@
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
 
-import { NoSuchOrder, OutOfStock, Refused, Store } from "catalog-store";
+import { CancellationUnclear, CountedSince, NoSuchOrder, OutOfStock, Refused, Store } from "catalog-store";
 
 const store = new Store(process.env.STORE ?? "http://127.0.0.1:35303", { token: process.env.CATALOG_STORE_TOKEN });
 const PROVIDER = process.env.PROVIDER ?? "http://127.0.0.1:8001";
@@ -78,7 +78,13 @@ async function paid(request) {
 /** @param {Json} payment @param {string} id */
 async function settle(payment, id) {
   const { status, amount, subtotal, refunded, metadata } = payment;
-  if (status === "failed") await store.orders.cancel(id); // It may have been bought while it was pending.
+  if (status === "failed") { // It may have been bought while it was pending.
+    await store.orders.cancel(id).catch((error) => {
+      if (!(error instanceof CancellationUnclear || error instanceof CountedSince)) throw error;
+      // Only the staff know where the goods are.
+      throw new ReviewError(`the payment has failed, so cancel the order by hand: ${error.message}`);
+    });
+  }
   if (status !== "pending" && status !== "paid") return "unpaid";
   if (payment.disputed) throw new ReviewError("the customer disputes the payment");
   const order = await store.orders.get(id, { read: "linearizable" }).catch((error) => {

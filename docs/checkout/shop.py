@@ -10,7 +10,17 @@ from urllib.parse import quote
 
 import httpx
 
-from catalog_store import NoSuchHold, NoSuchOrder, OutOfStock, Refused, Store, StoreError, types
+from catalog_store import (
+    CancellationUnclear,
+    CountedSince,
+    NoSuchHold,
+    NoSuchOrder,
+    OutOfStock,
+    Refused,
+    Store,
+    StoreError,
+    types,
+)
 
 Json = dict[str, Any]
 
@@ -86,7 +96,10 @@ def paid(request: Json) -> tuple[int, Json]:
 def settle(payment: Json, id: str) -> str:
     """Gives a payment its goods or its refund. Does only what is still to do."""
     if payment["status"] == "failed":  # It may have been bought while it was pending.
-        store.orders.cancel(id)
+        try:
+            store.orders.cancel(id)
+        except (CancellationUnclear, CountedSince) as question:  # Only the staff know where the goods are.
+            raise ReviewError(f"the payment has failed, so cancel the order by hand: {question}") from None
     if payment["status"] not in ("pending", "paid"):
         return "unpaid"
     if payment["disputed"]:

@@ -53,5 +53,5 @@ def _log_warnings(order: types.Order) -> None:
         log.warning("order %r, item %s: %s: %s", order.reference, warning.item_number, warning.code, warning.detail)
     for line in order["reported"].lines:
         if line.unmatched:
-            message = "order %r: line %r takes no stock, and its amount is in no total: no item has the SKU %r"
+            message = "order %r: line %r takes no stock, and sales show its amount as unmatched: no item has the SKU %r"
             log.warning(message, order.reference, line.id, line.sku)

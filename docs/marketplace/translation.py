@@ -8,7 +8,7 @@ from market import Rejected
 
 from catalog_store import params
 
-# The item for postage, tips and other fees. The store leaves an amount without an item out of all totals.
+# The item for postage, tips and other fees. An amount without an item is in no total: sales show it as `unmatched`.
 FEE_SKU = "FEES"
 MAX_NUMBER = 2**53
 MAX_TEXT_BYTES = 255

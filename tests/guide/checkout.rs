@@ -66,6 +66,7 @@ async fn sell(example: &Example) {
     resent_payments_give_a_restored_store_its_true_stock(&shop).await;
     a_restore_refunds_no_sale(&shop).await;
     amounts_are_in_the_unit_of_the_provider(&shop).await;
+    a_failed_debit_restocks_nothing_that_was_counted_or_shipped(&shop).await;
 }
 
 async fn a_voucher_is_paid_and_paid_back_to_the_cent(shop: &ShopServer) {
@@ -131,7 +132,7 @@ async fn amounts_are_in_the_unit_of_the_provider(shop: &ShopServer) {
         ("KWD", 1250, Some(1250)),
         ("KWD", 1255, None),
     ] {
-        shop.patch("/shop", json!({"currency": currency})).await.expect(200);
+        shop.patch("/shop", json!({"currency": currency, "keep_prices": true})).await.expect(200);
         shop.patch(&format!("/items/{PLENTY}"), json!({"cost": cost})).await.expect(200);
         let mut wanted = wanted(PLENTY, 1);
         wanted["lines"][0]["max_unit_cost"] = json!(cost);
@@ -269,6 +270,31 @@ async fn a_debit_buys_while_it_is_pending(shop: &ShopServer) {
         expect(shop, &checkout, ("pending", Some("placed"), 0)).await;
         shop.provider.advance(&checkout.payment, end);
         expect(shop, &checkout, (outcome, Some(state), 0)).await;
+    }
+}
+
+async fn a_failed_debit_restocks_nothing_that_was_counted_or_shipped(shop: &ShopServer) {
+    let pending = async |item| {
+        let checkout = shop.checkout(&wanted(item, 2)).await;
+        assert_eq!(shop.advance(&checkout, Pending).await, "pending");
+        checkout
+    };
+    let counted = pending(91).await;
+    let count = json!({"counts": [{"item_number": 91, "on_hand": 2, "if_on_hand": 0}]});
+    shop.post("/stock:batch", count).await.expect(200);
+    shop.provider.advance(&counted.payment, Failed);
+    expect(shop, &counted, ("review", Some("placed"), 0)).await;
+
+    shop.patch("/shop", json!({"shipments": true})).await.expect(200);
+    let shipped = pending(92).await;
+    shop.post(&format!("/orders/{}/shipments", shipped.order), json!({})).await.expect(200);
+    shop.provider.advance(&shipped.payment, Failed);
+    expect(shop, &shipped, ("review", Some("placed"), 0)).await;
+
+    for (checkout, item, available) in [(&counted, 91, 2), (&shipped, 92, 0)] {
+        shop.post(&format!("/orders/{}/cancel", checkout.order), json!({"restock_shipped": false})).await.expect(200);
+        expect(shop, checkout, ("unpaid", Some("cancelled"), 0)).await;
+        assert_eq!(shop.read(&format!("/items/{item}/stock?read=linearizable")).await["available"], available);
     }
 }
 

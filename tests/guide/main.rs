@@ -13,6 +13,7 @@ mod checkout_histories;
 mod examples;
 mod import;
 mod journal;
+mod keys;
 mod limits;
 mod links;
 mod marketplace;

@@ -31,7 +31,7 @@ class History(unittest.TestCase):
         self.addCleanup(self.world.store.close)
         self.staff = Staff(self.world)
         self.others = OtherChannels(self.world)
-        self.world.store.shop.update(shipments=True, strict_stock=True)
+        self.world.store.shop.update(shipments=True)
         self.world.store.locations.put("north")
         for product in PRODUCTS[: -len(UNKNOWN)]:
             self.staff.add_item(product)

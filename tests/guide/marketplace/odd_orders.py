@@ -110,7 +110,7 @@ class OddOrders(ConnectorCase):
         order.fees = [{"id": order.lines[0].id, "total": 495}, {"id": "tip", "total": 100}]
         with self.assertLogs("connector") as logged:
             self.assert_syncs_to({mug: 9})
-        self.assertIn("its amount is in no total", "".join(logged.output))
+        self.assertIn("sales show its amount as unmatched", "".join(logged.output))
         self.assertEqual(self.store.channels.get(CHANNEL, order.number, read="linearizable").total, 900)
 
         self.item(0, sku=FEE_SKU, tracked=False, requires_shipping=False)

@@ -102,7 +102,10 @@ class Staff:
 
     def _count(self, product: str, place: str) -> None:
         units = self.world.shelves[product, place]
-        self.store.stock.count(self.world.skus[product], on_shelf=units, location=place, accept_shortage=True)
+        sku = self.world.skus[product]
+        shelves = self.store.stock.get(sku, read="linearizable").locations or []
+        expected = sum(shelf["on_shelf"] for shelf in shelves if shelf.location == place)
+        self.store.stock.count(sku, on_shelf=units, if_on_shelf=expected, location=place, accept_shortage=True)
 
     def _lines(self) -> list[tuple[Order, Line]]:
         """Those whose product both systems have."""
