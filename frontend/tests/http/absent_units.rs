@@ -5,13 +5,14 @@ use crate::script::play;
 #[tokio::test]
 async fn a_count_records_a_shortage_once_it_is_accepted() {
     let shop = play(r#"POST /v1/orders o {"lines": [{"sku": "B", "quantity": 2}]} => 201"#).await;
-    let refusal =
-        shop.play(r#"PUT /v1/items/3/stock {"on_shelf": 1} => 409 {"type": "/problems/below-committed"}"#).await;
+    let refusal = shop
+        .play(r#"PUT /v1/items/3/stock {"on_shelf": 1, "if_on_shelf": 5} => 409 {"type": "/problems/below-committed"}"#)
+        .await;
     assert!(refusal["detail"].as_str().unwrap().contains("accept_shortage"), "{refusal}");
     shop.play(r#"
-        PUT /v1/items/3/stock {"on_shelf": 1, "accept_shortage": true} => 200 {"available": 0, "committed": 2, "owed": 1, "on_shelf": 1, "sellable": 0}
-        POST /v1/stock:batch {"counts": [{"sku": "A", "on_shelf": 3}, {"sku": "B", "on_shelf": 0}]} => 409
-        POST /v1/stock:batch {"counts": [{"sku": "A", "on_shelf": 3}, {"sku": "B", "on_shelf": 0}], "accept_shortage": true} => 200 {"changed": 2}
+        PUT /v1/items/3/stock {"on_shelf": 1, "if_on_shelf": 5, "accept_shortage": true} => 200 {"available": 0, "committed": 2, "owed": 1, "on_shelf": 1, "sellable": 0}
+        POST /v1/stock:batch {"counts": [{"sku": "A", "on_shelf": 3}, {"sku": "B", "on_shelf": 0}], "overwrite": true} => 409 {"type": "/problems/below-committed"}
+        POST /v1/stock:batch {"counts": [{"sku": "A", "on_shelf": 3}, {"sku": "B", "on_shelf": 0}], "overwrite": true, "accept_shortage": true} => 200 {"changed": 2}
         GET /v1/items?stock=true => 200 {"items": [{"sellable": 3, "owed": null}, {"sellable": 0, "owed": 2}]}
         POST /v1/orders/o/cancel => 200
         GET /v1/items/3/stock => 200 {"available": 0, "committed": 0, "owed": null, "on_shelf": 0}
@@ -84,8 +85,7 @@ async fn promised_units_sell_but_leave_only_after_they_have_arrived() {
         GET /v1/items/3/stock => 200 {"available": 9, "committed": 1, "promised": 10, "on_shelf": 0}
         PUT /v1/items/3/stock {"on_hand": 1} => 409 {"promised": 10}
         PATCH /v1/items/3 {"tracked": false} => 409 {"type": "/problems/units-promised", "promised": 10}
-        PATCH /v1/items/3 {"add_quantity": 2} => 200 {"quantity": 9, "warnings": [{"code": "delivery-unclear"}]}
-        PATCH /v1/shop {"strict_stock": true} => 200
+        PATCH /v1/items/3 {"add_quantity": 2, "arrived": true} => 200 {"quantity": 9, "warnings": null}
         PATCH /v1/items/3 {"add_quantity": 2} => 409 {"type": "/problems/delivery-unclear", "promised": 8}
         PATCH /v1/items/3 {"add_quantity": 1, "arrived": false} => 200 {"quantity": 10, "warnings": null}
         POST /v1/stock:batch {"counts": [{"sku": "B", "add_quantity": 9, "arrived": true}]} => 200 {"warnings": null}

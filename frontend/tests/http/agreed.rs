@@ -100,7 +100,13 @@ async fn nulls_are_accepted_where_described() {
             *body.pointer_mut(&place).unwrap() = Value::Null;
             let (method, text) = (method.to_uppercase().parse().unwrap(), body.to_string());
             let reply = described.frontend.json(method, &described.example(path), &text).await;
-            described.agrees(&media["schema"], &body, &reply);
+            if path.ends_with("/returns") && place == "/lines" {
+                // The schema forbids null here, and the store refuses it like an empty list.
+                assert!(!described.document.errors(&media["schema"], &body).is_empty());
+                assert_eq!(reply.status, 422, "{reply:?}");
+            } else {
+                described.agrees(&media["schema"], &body, &reply);
+            }
         }
     }
     for body in

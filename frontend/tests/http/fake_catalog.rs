@@ -23,7 +23,7 @@ use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
     frame::{FrameReader, Purpose, accept, welcome, write_frame},
 };
-use catalog_rules::{Level, MemoryStore};
+use catalog_rules::{Level, Limits, MemoryStore};
 use http_body_util::{BodyExt, Full};
 use hyper::{server::conn::http1, service::service_fn};
 use hyper_util::rt::TokioIo;
@@ -269,6 +269,18 @@ impl CatalogState {
         for _ in 0..seconds {
             self.time_ms += 1000;
             self.apply(Vec::new());
+        }
+    }
+
+    /// Lets the store forget what it remembers only for a day. Keys age by at most a minute with each write, and stay
+    /// while they are in the window of recent log entries.
+    pub fn pass_days(&mut self, days: u32) {
+        for _ in 0..Limits::default().revisions {
+            self.apply(Vec::new());
+        }
+        for _ in 0..days * 24 * 60 {
+            self.time_ms += 60_000;
+            self.apply(vec![command(Action::LoadItems { items: Vec::new() })]);
         }
     }
 

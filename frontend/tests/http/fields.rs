@@ -28,6 +28,7 @@ fn the_audit_log_has_every_field_of_a_change() {
         "BuyHold",
         "BuyHoldWith",
         "BuyHoldAhead.shipped",
+        "BuyHoldAhead.locations",
         "ExtendHold",
         "ReleaseHold",
         // Conditions change nothing.
@@ -38,6 +39,12 @@ fn the_audit_log_has_every_field_of_a_change() {
         "max_unit_cost",
         "if_returned",
         "if_shipped",
+        // These only confirm what the command does without them, or keep it from being refused.
+        "overwrite",
+        "without_withdrawn",
+        "may_presume",
+        "Return.shipped",
+        "Return.states_restock",
         // An import only names its rows, and a change its attributes, because they can be long.
         "items",
         "attributes.1",

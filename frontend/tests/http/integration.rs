@@ -76,7 +76,8 @@ async fn attributes_can_be_left_out_and_the_cache_keeps_both_forms_apart() {
 async fn a_path_can_name_a_sku_and_a_retry_keeps_its_item() {
     let shop = open().await;
     shop.expect(&format!("GET {PATH_OF_B}"), NONE, 200, json!({"item_number": 3})).await;
-    shop.expect(&format!("PUT {PATH_OF_B}/stock"), json!({"on_hand": 7}), 200, json!({"on_hand": 7})).await;
+    shop.expect(&format!("PUT {PATH_OF_B}/stock"), json!({"on_hand": 7, "if_on_hand": 5}), 200, json!({"on_hand": 7}))
+        .await;
     shop.expect(&format!("GET {PATH_OF_B}/stock"), NONE, 200, json!({"available": 7})).await;
     shop.expect(&format!("GET {PATH_OF_B}/waiting-list"), NONE, 200, NONE).await;
     for request in ["GET /v1/items/sku:Z", "DELETE /v1/items/sku:Z", "GET /v1/items/sku:Z/stock"] {

@@ -2,6 +2,7 @@
 
 mod absent_units;
 mod agreed;
+mod answers;
 mod channels;
 mod coherence;
 mod conditions;

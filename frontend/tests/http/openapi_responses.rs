@@ -130,8 +130,9 @@ async fn answers_have_the_described_form() {
 
     described.get(200, "/v1/items/{n}/stock", "/v1/items/3/stock").await;
     described.get(404, "/v1/items/{n}/stock", "/v1/items/99/stock").await;
-    described.json(200, Method::PUT, "/v1/items/{n}/stock", "/v1/items/1/stock", &json!({"on_hand": 9})).await;
-    let counts = json!({"counts": [{"item_number": 1, "on_hand": 8}]});
+    let count = json!({"on_hand": 9, "overwrite": true});
+    described.json(200, Method::PUT, "/v1/items/{n}/stock", "/v1/items/1/stock", &count).await;
+    let counts = json!({"counts": [{"item_number": 1, "on_hand": 8, "if_on_hand": 9}]});
     described.json(200, Method::POST, "/v1/stock:batch", "/v1/stock:batch", &counts).await;
     described.json(200, Method::POST, "/v1/items/{n}/open", "/v1/items/1/open", &json!({})).await;
     let (holds, hold, buy) = ("/v1/holds", "/v1/holds/{id}", "/v1/holds/{id}/order");
@@ -166,7 +167,7 @@ async fn answers_have_the_described_form() {
     }
     let placed = described.json(201, Method::POST, orders, orders, &json!({"lines": line(1, 2)})).await;
     for (status, on_shelf) in [(409, 1), (200, 2)] {
-        let count = json!({"on_shelf": on_shelf, "location": "main"});
+        let count = json!({"on_shelf": on_shelf, "location": "main", "overwrite": true});
         described.json(status, Method::PUT, "/v1/items/{n}/stock", "/v1/items/1/stock", &count).await;
     }
     for status in [200, 409] {

@@ -37,7 +37,7 @@ async fn the_journal_says_which_units_are_left_to_ship() {
     play(r#"
         POST /v1/orders o {"lines": [{"sku": "B", "quantity": 5}]} => 201
         POST /v1/orders/o/shipments {"lines": [{"sku": "B", "quantity": 3}]} => 200
-        POST /v1/orders/o/returns {"lines": [{"sku": "B", "quantity": 1}]} => 200 {"warnings": [{"code": "return-unclear"}]}
+        POST /v1/orders/o/returns {"lines": [{"sku": "B", "quantity": 1}], "unshipped": false} => 200
         POST /v1/orders/o/returns {"lines": [{"sku": "B", "quantity": 1}], "unshipped": false} => 200 {"warnings": null}
         POST /v1/orders/o/returns {"lines": [{"sku": "B", "quantity": 2}], "unshipped": true} => 200 {"warnings": null}
         POST /v1/orders {"lines": [{"sku": "B", "quantity": 1}], "shipped": true} => 201
@@ -45,22 +45,6 @@ async fn the_journal_says_which_units_are_left_to_ship() {
         GET /v1/journal?kind=shipment => 200 {"entries": [{"lines": [{"committed_change": -3}]}]}
         GET /v1/journal?kind=return => 200 {"entries": [{"lines": [{"committed_change": null}]}, {}, {"lines": [{"committed_change": -2}]}]}
     "#)
-    .await;
-}
-
-#[tokio::test]
-async fn cancelling_a_shipment_warns_only_of_a_later_count() {
-    play(
-        r#"
-        PUT /v1/items/3/stock {"on_shelf": 6} => 200
-        POST /v1/orders o {"lines": [{"sku": "B", "quantity": 2}]} => 201
-        POST /v1/orders/o/shipments => 200
-        POST /v1/orders/o/shipments/1/cancel => 200 {"warnings": null}
-        POST /v1/orders/o/shipments => 200
-        PUT /v1/items/3/stock {"on_shelf": 6} => 200
-        POST /v1/orders/o/shipments/2/cancel => 200 {"warnings": [{"code": "counted-since"}]}
-    "#,
-    )
     .await;
 }
 
@@ -74,19 +58,6 @@ async fn a_packer_ships_only_the_part_of_one_location() {
         POST /v1/orders/o/shipments {"from": "moon"} => 404 {"type": "/problems/no-such-location"}
         POST /v1/orders/o/shipments {"from": "north"} => 200 {"shipped": [{"item_number": 1}], "to_ship": [{"item_number": 3, "location": "main"}]}
         POST /v1/orders/o/shipments {"from": "north"} => 409 {"type": "/problems/not-bought"}
-    "#)
-    .await;
-}
-
-#[tokio::test]
-async fn a_sku_warns_while_its_withdrawn_item_has_units_to_ship() {
-    play(r#"
-        POST /v1/orders o {"lines": [{"sku": "B", "quantity": 3}]} => 201
-        DELETE /v1/items/3 => 204
-        POST /v1/items {"title": "B", "topic": "x", "cost": 1, "quantity": 0, "sku": "B"} => 201 {"warnings": [{"code": "withdrawn-committed"}]}
-        PUT /v1/items/sku:B/stock {"on_shelf": 5} => 200 {"warnings": [{"code": "withdrawn-committed"}]}
-        POST /v1/orders/o/shipments => 200
-        PUT /v1/items/sku:B/stock {"on_shelf": 2} => 200 {"warnings": null}
     "#)
     .await;
 }
@@ -125,7 +96,7 @@ async fn the_journal_has_what_a_count_found_on_the_shelf() {
     play(r#"
         PATCH /v1/shop {"shipments": true} => 200
         POST /v1/orders o {"lines": [{"sku": "B", "quantity": 4}]} => 201
-        PUT /v1/items/3/stock {"on_shelf": 1, "accept_shortage": true} => 200 {"owed": 3}
+        PUT /v1/items/3/stock {"on_shelf": 1, "if_on_shelf": 5, "accept_shortage": true} => 200 {"owed": 3}
         GET /v1/journal?kind=count => 200 {"entries": [{"lines": [{"quantity": 0, "on_shelf": 1, "previous_on_shelf": 5}]}]}
     "#)
     .await;

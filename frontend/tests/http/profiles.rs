@@ -44,8 +44,9 @@ async fn members_are_set_merged_and_removed_and_the_compatible_surface_keeps_its
     let change = json!({"attributes": {"a": null, "c": "3"}, "options": {"Size": "L"}, "barcode": null});
     let merged = json!({"attributes": {"b": "2", "c": "3"}, "options": {"Size": "L"}, "barcode": null, "sku": "A/1 b"});
     shop.expect("PATCH /v1/items/1", change, 200, merged).await;
-    let none =
-        json!({"sku": null, "product": null, "source_id": null, "options": null, "attributes": null, "tracked": true});
+    let count = json!({"on_hand": 100, "if_on_hand": 100, "tracked": true});
+    shop.expect("PUT /v1/items/1/stock", count, 200, NONE).await;
+    let none = json!({"sku": null, "product": null, "source_id": null, "options": null, "attributes": null});
     shop.change(1, none).await;
     assert_eq!(value(&shop.frontend.get("/v1/items/1").await.body).as_object().unwrap().len(), 6);
 }
@@ -134,9 +135,10 @@ async fn an_untracked_item_never_runs_out_and_is_tracked_again_only_if_its_holds
     shop.expect("POST /v1/holds", nine, 201, NONE).await;
     shop.expect("GET /v1/items/3", NONE, 200, json!({"quantity": 5})).await;
     let refusal = json!({"type": "/problems/below-held", "on_hand": 5, "held": 9});
-    shop.expect("PATCH /v1/items/3", json!({"tracked": true}), 409, refusal).await;
-    shop.expect("PUT /v1/items/3/stock", json!({"on_hand": 10}), 200, NONE).await;
-    shop.expect("PATCH /v1/items/3", json!({"tracked": true}), 200, json!({"quantity": 1})).await;
+    let count = |on_hand: u64| json!({"on_hand": on_hand, "if_on_hand": 5, "tracked": true});
+    shop.expect("PUT /v1/items/3/stock", count(5), 409, refusal).await;
+    shop.expect("PUT /v1/items/3/stock", count(10), 200, NONE).await;
+    shop.expect("GET /v1/items/3", NONE, 200, json!({"quantity": 1, "tracked": null})).await;
 }
 
 #[tokio::test]
@@ -166,9 +168,10 @@ async fn the_shop_has_a_name_and_a_currency_and_no_cost_is_converted() {
     let (shop, change) = (Described::open("").await, "PATCH /v1/shop");
     assert_eq!(shop.frontend.get("/v1/shop").await.body, "{}");
     shop.expect(change, json!({"name": "Ada's"}), 200, NONE).await;
+    shop.expect(change, json!({"currency": "eur"}), 200, json!({"currency": "EUR"})).await;
     for (code, decimals) in [("eur", 2), ("JPY", 0), ("KWD", 3)] {
         let settings = json!({"name": "Ada's", "currency": code.to_uppercase(), "decimals": decimals});
-        shop.expect(change, json!({"currency": code}), 200, settings.clone()).await;
+        shop.expect(change, json!({"currency": code, "keep_prices": true}), 200, settings.clone()).await;
         shop.expect("GET /v1/shop", NONE, 200, settings).await;
     }
     shop.expect("GET /v1/items/1", NONE, 200, json!({"cost": 50})).await;
@@ -176,7 +179,7 @@ async fn the_shop_has_a_name_and_a_currency_and_no_cost_is_converted() {
         shop.expect(change, wrong, status, NONE).await;
     }
     assert_eq!(
-        shop.expect(change, json!({"name": null, "currency": null}), 200, NONE).await.body,
+        shop.expect(change, json!({"name": null, "currency": null, "keep_prices": true}), 200, NONE).await.body,
         r#"{"former_currencies":{"EUR":2,"JPY":0,"KWD":3}}"#
     );
 }

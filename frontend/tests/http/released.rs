@@ -10,6 +10,9 @@ use crate::{
 /// `/openapi.json` of the previous release.
 const RELEASED: &str = include_str!("released/d3a2940.json");
 
+/// The operations that refuse `"lines": null`, which the released document allows. The changelog has the upgrade step.
+const WITHOUT_NULL_LINES: [&str; 3] = ["reallocateUnits", "returnUnits", "shipUnits"];
+
 /// One line for each operation, parameter, status, header, model, member, type and enum value of a document.
 fn facts(document: &Document) -> Vec<String> {
     let mut facts = Facts { document, lines: Vec::new() };
@@ -102,7 +105,12 @@ fn missing_in(document: &Document, released: &[String]) -> Vec<String> {
 #[tokio::test]
 async fn everything_in_the_released_document_is_still_there() {
     let document = Described::open("").await.document;
-    let missing = missing_in(&document, &facts(&Document(value(RELEASED))));
+    let mut missing = missing_in(&document, &facts(&Document(value(RELEASED))));
+    for operation in WITHOUT_NULL_LINES {
+        let is_break =
+            |fact: &String| fact.contains(operation) && fact.ends_with(r#"json.lines may be of type "null""#);
+        missing.remove(missing.iter().position(is_break).expect(operation));
+    }
     assert!(missing.is_empty(), "{}", missing.join("\n"));
 }
 

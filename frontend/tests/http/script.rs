@@ -35,14 +35,23 @@ pub async fn play_with(settings: &str, script: &str) -> Described {
 
 impl Described {
     /// Each line is `METHOD /path [key] [body] => status [part of the response]`, or a comment after `#`. The path
-    /// `$ORDER` is that of the last order that a response was. `WAIT 5 seconds` moves the clock. Returns the last
-    /// response.
+    /// `$ORDER` is that of the last order that a response was. `WAIT 5 seconds` and `WAIT 3 days` move the clock.
+    /// `NAMES words` checks that the last response's `detail` has them. Returns the last response.
     pub async fn play(&self, script: &str) -> Value {
         let (mut response, mut order) = (NONE, String::new());
         for line in script.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
             if let Some(seconds) = line.strip_prefix("WAIT ").and_then(|rest| rest.strip_suffix(" seconds")) {
                 self.frontend.catalog.with(|state| state.pass_seconds(seconds.parse().unwrap()));
                 self.frontend.caught_up().await;
+                continue;
+            }
+            if let Some(days) = line.strip_prefix("WAIT ").and_then(|rest| rest.strip_suffix(" days")) {
+                self.frontend.catalog.with(|state| state.pass_days(days.parse().unwrap()));
+                self.frontend.caught_up().await;
+                continue;
+            }
+            if let Some(words) = line.strip_prefix("NAMES ") {
+                assert!(response["detail"].as_str().unwrap().contains(words), "{line}\n{response}");
                 continue;
             }
             let (request, expected) = line.split_once(" => ").unwrap();

@@ -48,7 +48,7 @@ async fn a_count_shows_the_units_of_a_main_that_does_not_sell() {
     shop.expect("PUT /v1/locations/north", json!({"sells": "always"}), 200, NONE).await;
     shop.expect("PUT /v1/locations/main", json!({"sells": "never"}), 200, NONE).await;
     let stock = json!({"available": 0, "held": 3, "set_aside": 7, "on_hand": 10});
-    shop.expect("PUT /v1/items/3/stock", json!({"on_hand": 10}), 200, stock.clone()).await;
+    shop.expect("PUT /v1/items/3/stock", json!({"on_hand": 10, "if_on_hand": 5}), 200, stock.clone()).await;
     shop.expect("GET /v1/items/3/stock", NONE, 200, stock).await;
 }
 
@@ -56,7 +56,8 @@ async fn a_count_shows_the_units_of_a_main_that_does_not_sell() {
 async fn a_count_includes_held_units() {
     let (shop, count) = (Described::open("").await, "PUT /v1/items/3/stock");
     shop.expect("POST /v1/holds h", units(3), 201, NONE).await;
-    shop.expect(count, json!({"on_hand": 5}), 200, json!({"available": 2, "held": 3, "on_hand": 5})).await;
+    shop.expect(count, json!({"on_hand": 5, "if_on_hand": 5}), 200, json!({"available": 2, "held": 3, "on_hand": 5}))
+        .await;
     let changed = json!({"type": "/problems/stock-changed", "on_hand": 5});
     shop.expect(count, json!({"on_hand": 9, "if_on_hand": 4}), 409, changed).await;
     shop.expect(count, json!({"on_hand": 0}), 409, json!({"type": "/problems/below-held", "held": 3})).await;
@@ -65,15 +66,23 @@ async fn a_count_includes_held_units() {
     let page = shop.expect("GET /v1/items?stock=true&after=1", NONE, 200, NONE).await;
     assert_eq!(["quantity", "held", "on_hand"].map(|name| value(&page.body)["items"][0][name].clone()), [2, 3, 5]);
 
-    shop.expect(count, json!({"on_hand": 0, "end_holds": true}), 200, json!({"on_hand": 0, "ended_holds": 1})).await;
+    shop.expect(
+        count,
+        json!({"on_hand": 0, "if_on_hand": 5, "end_holds": true}),
+        200,
+        json!({"on_hand": 0, "ended_holds": 1}),
+    )
+    .await;
     shop.expect("POST /v1/holds/h/order", NONE, 404, json!({"released": true})).await;
 }
 
 #[tokio::test]
 async fn a_batch_of_counts_applies_once_and_all_rows_or_none() {
     let shop = Described::open("").await;
-    let counts =
-        |second: u64| json!({"counts": [{"item_number": 3, "on_hand": 7}, {"item_number": second, "on_hand": 100}]});
+    let counts = |second: u64| {
+        let rows = json!([{"item_number": 3, "on_hand": 7}, {"item_number": second, "on_hand": 100}]);
+        json!({"counts": rows, "overwrite": true})
+    };
     shop.expect("POST /v1/stock:batch", counts(99), 404, json!({"item_number": 99})).await;
     shop.expect("POST /v1/stock:batch", counts(3), 422, json!({"count": 1})).await;
     shop.expect("GET /v1/items/3", NONE, 200, json!({"quantity": 5})).await;
@@ -182,7 +191,7 @@ async fn a_withdrawal_reports_absent_units_and_its_kits() {
 #[tokio::test]
 async fn ending_a_hold_invalidates_its_other_items_even_if_changes_do_not_arrive() {
     for (request, body, status) in [
-        ("PUT /v1/items/3/stock", json!({"on_hand": 0, "end_holds": true}), 200),
+        ("PUT /v1/items/3/stock", json!({"on_hand": 0, "if_on_hand": 5, "end_holds": true}), 200),
         ("DELETE /v1/items/3?end_holds=true", NONE, 204),
         ("POST /v1/holds", with(units(1), "replaces", "h"), 201),
     ] {

@@ -107,7 +107,7 @@ async fn no_read_is_older_than_a_write_by_sku_even_without_the_stream() {
         ("POST /v1/orders:batch", json!({"orders": [units(1)]}), 200, 4),
         ("POST /v1/holds", units(1), 201, 4),
         ("PATCH /v1/items/3", json!({"add_quantity": 1}), 200, 6),
-        ("POST /v1/stock:batch", json!({"counts": [{"sku": "A", "on_hand": 7}]}), 200, 7),
+        ("POST /v1/stock:batch", json!({"counts": [{"sku": "A", "on_hand": 7, "if_on_hand": 5}]}), 200, 7),
         ("POST /v1/items:batch", json!({"items": [{"sku": "A", "cost": 1}], "existing": "update"}), 200, 5),
     ] {
         // One shop for each path, because the first miss switches the whole cache off.

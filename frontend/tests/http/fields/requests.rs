@@ -14,6 +14,7 @@ const MORE_REQUESTS: &str = r#"
     POST /v1/orders?ahead=true {"lines": [{"sku": "A", "quantity": 1, "max_unit_cost": 9}]}
     POST /v1/holds {"lines": [{"item_number": 1, "quantity": 1}], "customer": "ada", "wait": true, "claim_seconds": 60, "wait_seconds": 60}
     POST /v1/holds/other/order?ahead=true {"shipped": true}
+    POST /v1/holds/0198c5e0-0000-7000-8000-000000000002/order {"shipped": true}
     POST /v1/holds/other/order
     POST /v1/webhooks {"url": "https://erp.example/hook", "types": ["order.placed", "order.shipped"], "after": "start"}
     PATCH /v1/holds/other {"seconds": 9}
@@ -28,9 +29,13 @@ const MORE_REQUESTS: &str = r#"
     POST /v1/orders/0198c5e0-0000-7000-8000-000000000001/reallocations {"to": "north", "restock": false, "missing": true}
     POST /v1/orders/other/shipments {"lines": [{"sku": "A", "quantity": 1}]}
     POST /v1/orders/other/shipments/2/cancel
+    POST /v1/orders/0198c5e0-0000-7000-8000-000000000001/shipments/1/cancel {"restock": true}
     POST /v1/orders/other/reallocations {"to": "north", "lines": [{"sku": "A", "quantity": 1}]}
     POST /v1/transfers {"from": "main", "to": "north", "lines": [{"sku": "A", "quantity": 1}]}
     POST /v1/stock:batch {"counts": [{"sku": "A", "on_shelf": 1}]}
+    POST /v1/stock:batch {"counts": [{"sku": "A", "on_shelf": 1}], "overwrite": true}
+    POST /v1/stock:batch {"counts": [{"sku": "A", "on_shelf": 1, "overwrite": true}]}
+    PUT /v1/items/1/stock {"on_shelf": 1, "overwrite": true}
     PATCH /v1/items/sku:A {"cost": 1, "attributes": null, "if_unchanged": {"title": "a", "topic": "b", "cost": 1, "per_customer": 1, "sku": "A"}}
     POST /v1/items:batch {"items": [{"sku": "A", "if_unchanged": {"cost": 1}}], "existing": "update"}
     POST /v1/stock:batch {"counts": [{"sku": "A", "add_quantity": 1, "promised": true}]}
@@ -148,6 +153,8 @@ async fn requests_and_commands_have_the_same_fields() {
         "if_match",
         "Version.n",
         "Cursor.step",
+        // Only the compatible routes set it.
+        "ItemPatch.may_presume",
         // The leader sets these.
         "Opening.if_due",
         "Opening.seed",
