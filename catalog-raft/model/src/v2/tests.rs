@@ -86,7 +86,7 @@ fn actions_keep_their_bytes_and_their_levels() {
             ))),
             "150903040304000304020000",
         ),
-        (Action::BuyHoldWith(HoldPurchase { hold: ID, shipped: true }), "160901010101"),
+        (Action::BuyHoldWith(HoldPurchase { shipped: true, ..HoldPurchase::new(ID) }), "160901010101"),
         (Action::ChangeShipment(ShipmentChange { cancel: true, ..ShipmentChange::new(ID, 3) }), "17090301020101"),
         (Action::Reallocate(Reallocation::new(ID, "a".into(), vec![], true)), "18090161000100"),
         (
@@ -366,6 +366,45 @@ fn what_is_nested_in_a_command_raises_its_level() {
         assert_eq!(action.min_level(), 8, "{action:?}");
     }
     assert_eq!(subscribe("order.*").min_level(), 7);
+}
+
+fn count_of(row: CountRow) -> Action {
+    Action::CountStock(StockCount::new(vec![row]))
+}
+
+#[test]
+fn answers_keep_their_bytes_and_only_confirmations_can_go_to_level_11() {
+    let row = CountRow::new(7, 5);
+    let units = Return::new(ID, vec![], true);
+    let item = NewItem::new(Some(7), "a".into(), "b".into(), 1, 2);
+    let change = |restock| Action::ChangeShipment(ShipmentChange { restock, ..ShipmentChange::new(ID, 3) });
+    let confirmations = [
+        (count_of(CountRow { overwrite: true, ..row.clone() }), "0c010705010a010100"),
+        (count_of(CountRow { without_withdrawn: true, ..row.clone() }), "0c010705010c010100"),
+        (Action::AddItem(NewItem { without_withdrawn: true, ..item }), "00010701610162010201080101"),
+        (Action::Return(Return { shipped: true, ..units.clone() }), "0a09000101080101"),
+        (Action::Return(Return { states_restock: true, ..units }), "0a09000101090101"),
+        (Action::ChangeItem(ItemPatch { may_presume: true, ..ItemPatch::new(7) }), "0107010f0101"),
+        (Action::ChangeShop(ShopPatch { keep_prices: true, ..ShopPatch::new() }), "0d01070101"),
+        (change(Some(true)), "1709030104020101"),
+    ];
+    for (mut action, bytes) in confirmations {
+        keeps(&action, bytes);
+        assert_eq!(action.min_level(), 12, "{action:?}");
+        action.drop_answers();
+        assert!(action.min_level() <= 11, "{action:?}");
+    }
+    let purchase = HoldPurchase { locations: vec!["a".into()], ..HoldPurchase::new(ID) };
+    let others = [
+        (count_of(CountRow { tracked: true, ..row }), "0c010705010b010100"),
+        (change(Some(false)), "1709030104020100"),
+        (Action::BuyHoldWith(purchase), "1609010203010161"),
+    ];
+    for (mut action, bytes) in others {
+        action.drop_answers();
+        keeps(&action, bytes);
+        assert_eq!(action.min_level(), 12, "{action:?}");
+    }
 }
 
 #[test]
