@@ -2,6 +2,7 @@
 
 mod absent_random;
 mod absent_units;
+mod answers;
 mod books;
 mod channel_doubts;
 mod channel_money;
@@ -51,6 +52,7 @@ mod six_random;
 mod skips;
 mod sold_units;
 mod stock_events;
+mod unclear;
 mod waiting;
 mod waiting_random;
 mod warehouse;
@@ -325,6 +327,12 @@ impl Replica {
 
     fn apply(&mut self, time_ms: u64, commands: &[v2::Command]) -> super::Applied {
         let index = self.next();
+        let proposed = |command: &v2::Command| {
+            let mut command = command.clone();
+            command.action = answers::for_level(self.level(), command.action);
+            command
+        };
+        let commands = &Vec::from_iter(commands.iter().map(proposed));
         let cached = stock_events::CachedStock::of(&self.catalogue);
         record(&self.catalogue, time_ms, self.level(), commands);
         let applied = self.catalogue.apply(index, time_ms, self.level(), commands, &self.store).unwrap();

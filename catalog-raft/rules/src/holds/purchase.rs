@@ -78,6 +78,7 @@ pub(crate) fn buy(context: &mut Context<'_>, purchase: &HoldPurchase, supply: Su
         currency_era: inherited_mark(&context.selling.shop, hold.version, hold.currency_era),
         ..OrderExtras::default()
     };
+    context.restore_former_skus(&extras.skus);
     Ok(Outcome::Placed(orders::record(context, id, hold.lines, extras)))
 }
 

@@ -104,7 +104,8 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
         } else {
             let counted = check(context, row, item_number, location_of(row), count)?;
             let is_tracked = context.view.is_tracked(item_number);
-            if (is_tracked || row.tracked) && row.on_hand > 0 && !row.without_withdrawn && !row.without_committed {
+            let has_shelf = is_tracked || row.tracked || context.is_followed(item_number);
+            if has_shelf && row.on_hand > 0 && !row.without_withdrawn && !row.without_committed {
                 twins.check(context, context.view.profiles.get(item_number).and_then(|it| it.sku.as_ref()))?;
             }
             check_condition(context, row, item_number)?;

@@ -1,5 +1,7 @@
 //! Moves the stock for the units that a return or a cancellation takes back.
 
+use std::io;
+
 use catalog_model::{
     ItemNumber, Line, Order, OrderId, Version,
     v2::{EntryKind, JournalLine, LocationCode},
@@ -44,13 +46,28 @@ pub(super) struct Restocking<'a> {
     pub restocked: Units,
     /// See [`OrderExtras::undeducted`].
     pub undeducted: Vec<Line>,
+    /// The items that the sale took from no shelf, but whose shelves have been counted without its units since.
+    recounted: Vec<ItemNumber>,
 }
 
 impl<'a> Restocking<'a> {
     pub fn new(order: &Order, extras: &'a OrderExtras, terms: &'a Terms<'a>) -> Self {
         let sources = extras.sources_of(order);
         let undeducted = extras.undeducted.clone();
-        Self { order: order.id, extras, terms, sources, restocked: Units::default(), undeducted }
+        Self { order: order.id, extras, terms, sources, restocked: Units::default(), undeducted, recounted: Vec::new() }
+    }
+
+    /// Notes whether goods that were sold at `sold`, while their item was untracked, have been counted out since.
+    pub fn note_recount(&mut self, context: &Context<'_>, sold: Version, units: Line) -> io::Result<()> {
+        let item_number = units.item_number;
+        if context.has(Feature::NoGuesses)
+            && !context.were_deducted(self.extras, item_number)
+            && context.needed_shipping(self.extras, item_number)
+            && context.counted_since(units, sold, 0)?.is_some()
+        {
+            self.recounted.push(item_number);
+        }
+        Ok(())
     }
 
     /// Refuses to take back units of the order that was placed at `sold` if the terms leave open where they are.
@@ -116,7 +133,7 @@ impl<'a> Restocking<'a> {
     /// item that needs no shipping, such as a ticket, does only if its sale was deducted from the shelf.
     fn may_restock(&self, context: &Context<'_>, item_number: ItemNumber) -> bool {
         if context.view.is_stocked(item_number) {
-            return context.counts_shipped(self.extras, item_number);
+            return context.counts_shipped(self.extras, item_number) || self.recounted.contains(&item_number);
         }
         context.view.requires_shipping(item_number) || context.were_deducted(self.extras, item_number)
     }

@@ -214,7 +214,10 @@ fn give_back(
         }
     }
     let mut restocking = Restocking::new(&order, extras, terms);
-    lines.iter().try_for_each(|line| restocking.check_clear(context, order.version, *line))?;
+    for &line in lines.iter() {
+        restocking.note_recount(context, order.version, line)?;
+        restocking.check_clear(context, order.version, line)?;
+    }
     let mut account = Account::of(&order, extras);
     let mut journal = account.book_return(&selection.units);
     let rows_by_item = journal.chunk_by_mut(|one, other| one.item_number == other.item_number);

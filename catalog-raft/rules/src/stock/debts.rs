@@ -56,6 +56,10 @@ impl Context<'_> {
                 self.move_remaining(item_number, &code, -(units - absent).cast_signed());
                 continue;
             }
+            if self.has(Feature::NoGuesses) && self.is_followed(item_number) {
+                self.move_untracked(item_number, &code, -(units - absent).cast_signed());
+                continue;
+            }
             self.book(item_number, &code, Movement::new(absent, Outside, Free), false);
             self.change_owed(item_number, &code, -absent.cast_signed(), 0, Some(order));
             self.move_untracked(item_number, &code, -units.cast_signed());
@@ -94,6 +98,13 @@ impl Context<'_> {
         let (owed, on_shelf) = match self.view.shelves.remaining(item_number, code) {
             Some(remaining) => {
                 ((self.claimed_units(item_number, code) + uncommitted).saturating_sub(remaining), remaining)
+            }
+            // An untracked item owes nothing, but its shelf can be short. Its orders take their units from any shelf.
+            None if self.has(Feature::NoGuesses) && self.is_followed(item_number) => {
+                let held = self.selling.holds.held_at(item_number, code);
+                let claimed = self.claimed_units(item_number, code) + held + uncommitted;
+                let here = self.shelf_balance(item_number, code).max(0).unsigned_abs();
+                (claimed.saturating_sub(here), self.all_shelves(item_number).max(0).unsigned_abs())
             }
             None => {
                 let on_shelf = self.shelf_balance(item_number, code) + uncommitted.cast_signed();

@@ -3,6 +3,8 @@
 //! A withdrawn item has no owed units, and its promised units will not arrive. If its orders and holds depend on such
 //! units, the count of each shelf is stored instead, so that those orders keep waiting.
 
+use std::sync::Arc;
+
 use catalog_model::{
     Item, ItemNumber, MAX_NUMBER,
     v2::{EntryKind, LocationCode},
@@ -54,6 +56,19 @@ impl Context<'_> {
                 row.had_other_parts = false;
                 row.has_stated_zero = false;
             });
+        }
+    }
+
+    /// Stores the SKUs of those withdrawn items among `skus` that have committed units again. An item without such
+    /// units has no row that could keep its SKU.
+    pub fn restore_former_skus(&mut self, skus: &[(ItemNumber, Arc<str>)]) {
+        for (item_number, sku) in skus {
+            if self.view.item(*item_number).is_none()
+                && self.view.shelves.row(*item_number).is_some_and(|row| row.former_sku.is_none())
+                && self.has(Feature::NoGuesses)
+            {
+                self.change_shelves(*item_number, |row| row.former_sku = Some(sku.clone()));
+            }
         }
     }
 

@@ -115,6 +115,7 @@ fn is_fact(action: &Action) -> bool {
     match action {
         Action::ReportOrder(_) => true,
         Action::CountStock(count) => count.accept_shortage,
+        Action::ChangeShipment(change) => change.restock == Some(false),
         Action::ChangeItem(patch) => {
             patch.accept_shortage || patch.profile.as_ref().is_some_and(|profile| profile.tracked == Some(true))
         }

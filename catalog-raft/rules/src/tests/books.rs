@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use catalog_model::{
     Buyer, GuardedLine, OrderId,
     v2::{
-        Action, Cancellation, Data, EntryKind, JournalQuery, LineReturn, LineTerms, NewHold, NewPart, OrderQuery,
-        Outcome, Purchase, ReadScope, Refund, Return, SALES_STEP_MS, SalesQuery, Sells, Totals,
+        Action, Data, EntryKind, JournalQuery, LineReturn, LineTerms, NewHold, NewPart, OrderQuery, Outcome, Purchase,
+        ReadScope, Refund, Return, SALES_STEP_MS, SalesQuery, Sells, Totals,
     },
 };
 use proptest::prelude::*;
@@ -19,6 +19,7 @@ use self::receipt::{Receipt, ReceiptLine, divide};
 use super::{
     draws::Draws,
     shop::{Shop, edit, edit_profile},
+    sold_units::cancel,
     warehouse::{location, ship, shipments},
 };
 use crate::{Level, reports::Reports};
@@ -174,7 +175,7 @@ impl Books {
         match self.draws.below(10) {
             0 => {
                 receipt.cancel();
-                self.expect(Action::Cancel(Cancellation::new(id)), true);
+                self.expect(cancel(id, Some(true)), true);
             }
             1 => drop(self.shop.act(ship(id, &[(receipt.lines[line].item, 1)], None))),
             2..5 => {
@@ -197,6 +198,8 @@ impl Books {
         let is_left = receipt.take_back(line, units.item_number, units.quantity);
         let mut request = Return::new(*id, Vec::new(), !self.draws.one_in(4));
         request.basket_lines.push(units);
+        // The customer sends back what has arrived before giving up what has not.
+        request.shipped = true;
         for (item, before) in before.into_iter().filter(|_| !request.restock) {
             self.units[item as usize] -= before - receipt.units(item);
         }

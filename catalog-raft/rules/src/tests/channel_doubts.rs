@@ -120,6 +120,7 @@ fn only_a_surplus_after_the_parcel_makes_a_return_doubtful() {
 #[test]
 fn an_erasure_reaches_a_return_that_had_a_warning() {
     let mut shop = with_shipments(&[5]);
+    shop.set_level(Level::Eleven);
     let order = shop.ok(buy(&[(1, 3)]));
     shop.ok(ship(order, &[(1, 2)], None));
     shop.ok(Action::Return(Return::new(order, lines(&[(1, 1)]), true)));

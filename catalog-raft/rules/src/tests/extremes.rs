@@ -198,13 +198,23 @@ impl Choices for Run {
 
     fn flag(&mut self, path: &Path) -> bool {
         let is_common = ["cancel", "restock", "tracked", "on_sale", "accept_shortage"].contains(&field(path));
+        // Without these answers, level 12 refuses most counts and returns.
+        match (path[0], field(path)) {
+            (_, "overwrite" | "without_withdrawn" | "states_restock" | "keep_prices" | "may_presume")
+            | ("Return", "shipped") => return self.below(4) > 0,
+            ("CountStock", "tracked") => return self.store.level >= Level::Twelve && self.below(4) == 0,
+            ("CountStock", "without_committed") if self.store.level >= Level::Twelve => return self.below(4) > 0,
+            _ => {}
+        }
         self.below(if is_common { 2 } else { 5 }) == 0
     }
 
     fn is_some(&mut self, path: &Path) -> bool {
         let is_common = ["customer", "wait", "sells", "item_number", "add_quantity", "profile", "tracked", "location"]
             .contains(&field(path));
-        self.below(if is_common { 2 } else { 6 }) == 0
+        let is_answer =
+            self.store.level >= Level::Twelve && ["restock_shipped", "missing", "restock"].contains(&field(path));
+        self.below(if is_common || is_answer { 2 } else { 6 }) == 0
     }
 
     fn length(&mut self, path: &Path) -> usize {
@@ -212,6 +222,9 @@ impl Choices for Run {
             _ if self.below(200) == 0 && path.len() < 4 => self.pick(&[100, 100, REPEATS]),
             // They would have most purchases refused at earlier levels.
             "line_terms" | "positions" | "basket_lines" if self.store.level < Level::Ten => 0,
+            "locations" if path[0].starts_with("BuyHold") => {
+                usize::from(self.store.level >= Level::Twelve && self.below(4) == 0)
+            }
             "lines" if ["Ship", "Return", "Reallocate"].contains(&path[0]) => self.below(2),
             "lines" | "rows" | "items" | "locations" => self.pick(&[0, 1, 1, 1, 2]),
             _ => self.pick(&[0, 0, 0, 0, 1]),
@@ -233,7 +246,7 @@ impl Choices for Run {
 
 /// Returns the kinds of actions that took effect.
 pub(super) fn run(seed: u64) -> BTreeSet<String> {
-    let level = [Level::NEWEST, Level::NEWEST, Level::Seven, Level::Six][seed as usize % 4];
+    let level = [Level::NEWEST, Level::NEWEST, Level::Seven, Level::Six, Level::Eleven][seed as usize % 5];
     let random = TestRng::from_seed(RngAlgorithm::ChaCha, &seed.to_le_bytes().repeat(4));
     let mut run = Run {
         random,

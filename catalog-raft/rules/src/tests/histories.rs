@@ -46,6 +46,7 @@ fn seeded_histories(seed: u64) -> Vec<History> {
         for seed in seed..seed + 2 {
             extremes::run(seed);
             merchant::trade_with_all_habits(seed);
+            merchant::careless::trade_carelessly(seed);
             absent_random::run_seed(seed);
         }
     })

@@ -11,6 +11,7 @@ use catalog_model::{
 
 use super::{
     Store,
+    answers::track_with_count,
     rows::{self, JournalRow, Table},
     shop::{Shop, buy, count, edit, edit_profile, hold},
 };
@@ -48,7 +49,7 @@ fn each_movement_has_one_entry_and_holds_have_none() {
     shop.ok(count(&[(1, 7)], false));
     shop.ok(edit_profile(1, |profile| profile.tracked = Some(false)));
     shop.ok(buy(&[(1, 50)]));
-    shop.ok(edit_profile(1, |profile| profile.tracked = Some(true)));
+    shop.ok(track_with_count(1, &["main"], 7));
     shop.ok(Action::WithdrawItem(Withdrawal::new(1, None)));
     shop.ok(Action::BuyHold { hold: held });
     let (kinds, changes): (Vec<_>, Vec<_>) = history(&shop.replica.store, 1).into_iter().unzip();

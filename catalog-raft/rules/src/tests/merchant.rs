@@ -3,6 +3,7 @@
 //! The store never offers more units than exist, unless it has warned about exactly that item. And where no report is
 //! ambiguous, its stock and sales are exactly those of the newest versions, in whatever order the versions came.
 
+pub(super) mod careless;
 mod checks;
 mod item_changes;
 mod market;

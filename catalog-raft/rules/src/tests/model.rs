@@ -16,6 +16,7 @@ struct Executed {
     answer: Answer,
     /// The store's age then. `None` if the command is not remembered for a day, or no longer.
     lasts: Option<u64>,
+    is_permanent: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -100,7 +101,10 @@ impl Model {
         // Levels before the third neither keep records for a day nor look for them.
         let idempotency_keys = self.executed.iter().find(|e| e.command.id == command.id && e.lasts.is_some());
         let idempotency_keys = idempotency_keys.filter(|_| self.level >= Some(Level::Three));
-        if let Some(first) = ordered.or(idempotency_keys)
+        let has_permanent_key = self.has_permanent_key(command);
+        let permanent =
+            self.executed.iter().find(|e| has_permanent_key && e.is_permanent && e.command.id == command.id);
+        if let Some(first) = ordered.or(permanent).or(idempotency_keys)
             && (expired || command.origin == KeyOrigin::Client)
         {
             let same = body(&first.command.action) == body(&command.action);
@@ -118,8 +122,17 @@ impl Model {
         let is_order = matches!(answer.outcome, Outcome::Placed(_));
         let lasts = self.level >= Some(Level::Three) && command.origin == KeyOrigin::Client && !is_order;
         let lasts = lasts.then_some(self.age_ms);
-        self.executed.push(Executed { command: command.clone(), answer: answer.clone(), lasts });
+        let is_permanent = has_permanent_key && answer.outcome.took_effect();
+        self.executed.push(Executed { command: command.clone(), answer: answer.clone(), lasts, is_permanent });
         answer
+    }
+
+    fn has_permanent_key(&self, command: &Command) -> bool {
+        let moves_stock = matches!(
+            command.action,
+            Action::AddItem { quantity: 1.., .. } | Action::ChangeItem { add_quantity: Some(_), .. }
+        );
+        moves_stock && command.origin == KeyOrigin::Client && self.level >= Some(Level::Twelve)
     }
 
     fn execute(&mut self, version: Version, time_ms: u64, id: CommandId, action: &Action) -> Outcome {

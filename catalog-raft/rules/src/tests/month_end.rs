@@ -11,7 +11,7 @@ use catalog_model::{
     },
 };
 
-use super::{released_hashes::actions::Actions, retention::erase_after};
+use super::{answers::answer_mostly, released_hashes::actions::Actions, retention::erase_after};
 use crate::{
     Level, MemoryStore,
     reports::{Bounds, LaterChanges, Reports},
@@ -106,6 +106,9 @@ impl Trade {
                 }
                 Action::Buy(purchase) => purchase.discount = discount,
                 _ => {}
+            }
+            if self.store.level >= Level::Twelve {
+                answer_mostly(action, &mut actions.draws);
             }
         }
         let command =

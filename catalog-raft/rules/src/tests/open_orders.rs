@@ -11,6 +11,7 @@ use catalog_model::{
 use super::{
     Level,
     absent_units::{arrive, count_short, figures, promise, with_shipments},
+    answers::track_with_count,
     channels::{line, report, report_with, reported},
     corrections::read,
     reconcile::assert_reconciles,
@@ -77,9 +78,10 @@ fn tickets_that_are_sold_or_returned_while_untracked_count_when_tracking_starts(
 }
 
 #[test]
-fn postage_is_never_owed_and_only_deducted_units_are_restocked() {
+fn postage_is_never_owed_and_only_deducted_units_are_restocked_at_level_eleven() {
     for tracks_before_return in [false, true] {
         let mut shop = tickets(1);
+        shop.set_level(Level::Eleven);
         shop.ok(track(false));
         let order = shop.ok(buy(&[(1, 3)]));
         shop.ok(report("7", 1, &[line(1, 2, 0, 0)]));
@@ -95,21 +97,41 @@ fn postage_is_never_owed_and_only_deducted_units_are_restocked() {
 }
 
 #[test]
-fn tracking_warns_after_any_time_without_shipments_or_at_an_earlier_level() {
-    let mut shop = tickets(10);
+fn postage_is_never_owed_and_needs_a_count_once_more_was_sold_than_there_was() {
+    let mut shop = tickets(1);
     shop.ok(track(false));
-    shop.ok(shipments(false));
-    shop.ok(buy(&[(1, 4)]));
-    shop.ok(shipments(true));
-    assert_eq!(notes(&mut shop, track(true)).unfollowed, lines(&[(1, 10)]));
+    shop.ok(buy(&[(1, 3)]));
+    assert_eq!(fault(shop.act(track(true))), WarehouseFault::CountNeeded);
+    shop.ok(track_with_count(1, &["main"], 2));
+    assert_eq!(figures(&shop, 1), (2, 2, 0));
+}
 
-    let mut shop = tickets(10);
-    shop.set_level(Level::Ten);
-    shop.ok(track(false));
-    let order = shop.ok(buy(&[(1, 4)]));
-    shop.set_level(Level::NEWEST);
-    shop.ok(take_back(order, 4));
-    assert_eq!(notes(&mut shop, track(true)).unfollowed, lines(&[(1, 10)]));
+#[test]
+fn tracking_warns_or_needs_a_count_after_any_time_without_shipments_or_at_an_earlier_level() {
+    let check = |shop: &mut Shop| {
+        if shop.replica.newest == Level::Eleven {
+            assert_eq!(notes(shop, track(true)).unfollowed, lines(&[(1, 10)]));
+        } else {
+            assert_eq!(fault(shop.act(track(true))), WarehouseFault::CountNeeded);
+        }
+    };
+    for level in [Level::Eleven, Level::NEWEST] {
+        let mut shop = tickets(10);
+        shop.set_level(level);
+        shop.ok(track(false));
+        shop.ok(shipments(false));
+        shop.ok(buy(&[(1, 4)]));
+        shop.ok(shipments(true));
+        check(&mut shop);
+
+        let mut shop = tickets(10);
+        shop.set_level(Level::Ten);
+        shop.ok(track(false));
+        let order = shop.ok(buy(&[(1, 4)]));
+        shop.set_level(level);
+        shop.ok(take_back(order, 4));
+        check(&mut shop);
+    }
 }
 
 #[test]
@@ -181,9 +203,12 @@ fn a_withdrawn_ticket_needs_no_shipping_in_a_kit_that_a_channel_sells() {
 
 #[test]
 fn a_write_off_says_whether_its_unit_is_missing_or_broken() {
+    let guess = (Level::Eleven, None, false);
+    let answers = [Level::Eleven, Level::NEWEST].map(|level| [(level, Some(true), false), (level, Some(false), true)]);
     for is_withdrawn in [false, true] {
-        for (missing, waits) in [(None, false), (Some(true), false), (Some(false), true)] {
+        for &(level, missing, waits) in answers.as_flattened().iter().chain([&guess]) {
             let mut shop = with_shipments(&[2]);
+            shop.set_level(level);
             let [first, second] = [(); 2].map(|()| shop.ok(buy(&[(1, 1)])));
             shop.ok(count_short(1, None, 1));
             if is_withdrawn {
@@ -191,6 +216,9 @@ fn a_write_off_says_whether_its_unit_is_missing_or_broken() {
             }
             let mut units = Return::new(first, Vec::new(), false);
             units.unshipped = true;
+            if level == Level::NEWEST {
+                assert_eq!(fault(shop.act(Action::Return(units.clone()))), WarehouseFault::LossUnclear);
+            }
             units.missing = missing;
             assert_eq!(notes(&mut shop, Action::Return(units)).presumed_missing.is_empty(), missing.is_some());
             assert_eq!(waiting_orders(&shop).contains(&second), waits, "{missing:?}");

@@ -50,6 +50,7 @@ pub(super) fn check(
         Action::Reallocate(units) => changes.iter().all(|(code, change)| *change < 0 && **code != *units.to),
         // Units that were owed never lay there.
         Action::Return(units) if !units.restock => (to_ship..=(to_ship + owed).min(0)).contains(&total),
+        Action::ChangeShipment(change) if change.restock == Some(false) && order.reported.is_none() => total == 0,
         // The channel may have reported the same parcel.
         Action::ChangeShipment(_) if order.reported.is_some() => (0..=-shipped).contains(&total),
         // Units that left while the item was untracked bring none back.

@@ -9,6 +9,7 @@ use catalog_model::{
 };
 
 use super::{
+    Level,
     shop::{Shop, buy, hold},
     withdraw,
 };
@@ -87,6 +88,7 @@ fn an_order_by_sku_stays_the_same_after_the_sku_has_moved() {
     shop.ok(Action::Return(units));
     let mut counted = CountRow::new(0, 9);
     counted.sku = Some("A".into());
+    counted.if_on_hand = Some(5);
     shop.ok(Action::CountStock(StockCount::new(vec![counted])));
     assert_eq!([shop.stock(1), shop.stock(2)], [(4, 0), (9, 0)]);
 }
@@ -110,8 +112,9 @@ fn rows_are_matched_by_key_and_change_only_what_they_have() {
 }
 
 #[test]
-fn tracking_can_be_switched_under_live_holds() {
+fn tracking_can_be_switched_under_live_holds_at_level_eleven() {
     let mut shop = Shop::new(&[6]);
+    shop.set_level(Level::Eleven);
     let track = |tracked| edit(1, |patch| patch.tracked = Some(tracked));
     shop.ok(buy(&[(1, 1)]));
     let early = shop.ok(hold(&[(1, 3)]));
@@ -168,6 +171,7 @@ fn the_currency_is_stored() {
     for (sent, stored) in [(Some("EUR"), Some("EUR")), (Some("euro"), Some("EUR")), (None, None)] {
         let mut patch = ShopPatch::new();
         patch.currency = Some(sent.map(Into::into));
+        patch.keep_prices = sent.is_none();
         assert_eq!(shop.act(Action::ChangeShop(patch)).took_effect(), sent == stored);
         assert_eq!(shop.replica.catalogue.shop().currency.as_deref(), stored);
     }

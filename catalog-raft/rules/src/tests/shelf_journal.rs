@@ -7,7 +7,7 @@ use catalog_model::{
     v2::{Action, Command, Data, EntryKind, JournalEntry, JournalQuery, Outcome, ReadScope},
 };
 
-use super::{released_hashes::actions::Actions, shop::Shop};
+use super::{answers::answer_mostly, released_hashes::actions::Actions, shop::Shop};
 use crate::{
     Catalogue, Level, MemoryStore,
     context::Context,
@@ -71,6 +71,9 @@ fn trade(store: &mut MemoryStore, seed: u64) -> BTreeMap<u64, Shelves> {
         for action in &mut drawn {
             if let Action::Return(units) = action {
                 units.missing = actions.draws.pick(&[None, Some(false), Some(true)]);
+            }
+            if store.level >= Level::Twelve {
+                answer_mostly(action, &mut actions.draws);
             }
         }
         let command =

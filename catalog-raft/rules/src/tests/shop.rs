@@ -87,8 +87,15 @@ pub(super) fn hold_with(lines: &[(u64, u64)], adjust: impl FnOnce(&mut NewHold))
     Action::Hold(hold)
 }
 
+/// Nothing happens between a test's count and its request, so the row overwrites the store's figure.
+pub(super) fn count_row(item_number: u64, units: u64) -> CountRow {
+    let mut row = CountRow::new(item_number, units);
+    row.overwrite = true;
+    row
+}
+
 pub(super) fn count(rows: &[(u64, u64)], end_holds: bool) -> Action {
-    let mut count = StockCount::new(rows.iter().map(|&(item, on_hand)| CountRow::new(item, on_hand)).collect());
+    let mut count = StockCount::new(rows.iter().map(|&(item, on_hand)| count_row(item, on_hand)).collect());
     count.end_holds = end_holds;
     Action::CountStock(count)
 }
@@ -123,8 +130,10 @@ pub(super) fn buy_place(id: OrderId) -> Action {
     Action::BuyHoldAhead(HoldPurchase::new(id))
 }
 
+/// The prices keep their numbers.
 pub(super) fn set_currency(code: &str) -> Action {
     let mut patch = ShopPatch::default();
     patch.currency = Some(Some(code.into()));
+    patch.keep_prices = true;
     Action::ChangeShop(patch)
 }

@@ -80,10 +80,11 @@ fn starting_to_track_deducts_each_sold_unit_once() {
 }
 
 #[test]
-fn a_cancellation_says_whether_shipped_units_are_back() {
+fn a_cancellation_may_say_whether_shipped_units_are_back_at_level_eleven() {
     for (is_strict, says, free, presumed) in [(false, None, 5, 3), (false, Some(false), 2, 0), (true, Some(true), 5, 0)]
     {
         let mut shop = with_shipments(5);
+        shop.set_level(Level::Eleven);
         shop.ok(strict(is_strict));
         let order = shop.ok(buy(&[(1, 5)]));
         shop.ok(ship(order, &[(1, 3)], None));
@@ -100,16 +101,20 @@ fn a_cancellation_says_whether_shipped_units_are_back() {
 
 #[test]
 fn a_strict_shop_refuses_only_the_counts_that_are_unclear() {
-    let mut shop = with_shipments(2);
-    shop.ok(strict(true));
-    shop.ok(buy(&[(1, 2)]));
-    assert_eq!(fault(shop.act(count(&[(2, 9), (1, 2)], false))), CountUnclear);
-    assert_eq!([shop.stock(1), shop.stock(2)], [(0, 0), (2, 0)]);
-    shop.ok(count(&[(2, 9)], false));
-    let mut row = CountRow::new(1, 1);
-    row.without_committed = true;
-    shop.ok(Action::CountStock(StockCount::new(vec![row])));
-    assert_eq!(shelves(&shop), [(1, 2)]);
+    for level in [Level::Eleven, Level::NEWEST] {
+        let mut shop = with_shipments(2);
+        shop.set_level(level);
+        shop.ok(strict(true));
+        shop.ok(buy(&[(1, 2)]));
+        assert_eq!(fault(shop.act(count(&[(2, 9), (1, 2)], false))), CountUnclear);
+        assert_eq!([shop.stock(1), shop.stock(2)], [(0, 0), (2, 0)]);
+        shop.ok(count(&[(2, 9)], false));
+        let mut row = CountRow::new(1, 1);
+        row.without_committed = true;
+        row.if_on_hand = Some(0);
+        shop.ok(Action::CountStock(StockCount::new(vec![row])));
+        assert_eq!(shelves(&shop), [(1, 2)]);
+    }
 }
 
 #[test]

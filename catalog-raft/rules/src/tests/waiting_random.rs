@@ -13,7 +13,9 @@ use catalog_model::{
 use proptest::{collection::vec, prelude::*, test_runner::RngSeed};
 
 use super::{
-    Level, Limits, Replica, add, change,
+    Level, Limits, Replica, add,
+    answers::for_level,
+    change,
     journal::history,
     selling::limit,
     shop::{buy, buy_ahead, buy_place, count, edit, edit_profile, hold_with, join, open},
@@ -130,7 +132,7 @@ fn run([six, seven]: [usize; 2], entries: &[Vec<Step>]) {
         let first = sent.len();
         for &step in steps {
             let earlier = sent.len().saturating_sub(step.3);
-            let action = action(step, CommandId(earlier as u128), steady.next() * 1_000);
+            let action = for_level(level, action(step, CommandId(earlier as u128), steady.next() * 1_000));
             if step.0 > 39 {
                 sent.extend(sent.get(earlier).cloned());
             } else if action.min_level() <= level as u8 {

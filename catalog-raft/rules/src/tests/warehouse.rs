@@ -3,14 +3,14 @@
 use catalog_model::{
     Line, OrderId,
     v2::{
-        Action, Allocation, Cancellation, CountRow, HoldState, LocationChange, NewHold, Outcome, Purchase, Return,
-        Sells, Shipment, ShopPatch, Sourcing, StockCount, Transfer, WarehouseFault, WarehouseFault::*, Withdrawal,
+        Action, Allocation, Cancellation, HoldState, LocationChange, NewHold, Outcome, Purchase, Return, Sells,
+        Shipment, ShopPatch, Sourcing, StockCount, Transfer, WarehouseFault, WarehouseFault::*, Withdrawal,
     },
 };
 
 use super::{
     selling::{limit, purchase},
-    shop::{Shop, buy, count, edit},
+    shop::{Shop, buy, count, count_row, edit},
     waiting::{states, wait},
 };
 
@@ -49,7 +49,7 @@ pub(super) fn ship(order: OrderId, units: &[(u64, u64)], from: Option<&str>) -> 
 }
 
 pub(super) fn count_shelf(item_number: u64, code: Option<&str>, units: u64, end_holds: bool) -> Action {
-    let mut row = CountRow::new(item_number, units);
+    let mut row = count_row(item_number, units);
     (row.location, row.is_shelf) = (code.map(Into::into), true);
     let mut count = StockCount::new(vec![row]);
     count.end_holds = end_holds;
@@ -96,7 +96,10 @@ fn a_count_before_the_parcel_leaves_sells_nothing_twice() {
     assert!(matches!(shop.send(shipment, ship(order, &[(1, 1)], None)), Outcome::Shipped(_)));
     assert_eq!(fault(shop.act(ship(order, &[(1, 2)], None))), NotLeftToShip);
     assert_eq!(shelves(&shop), [(0, 1)]);
-    shop.ok(Action::Return(Return::new(order, lines(&[(1, 1)]), true)));
+    let mut units = Return::new(order, lines(&[(1, 1)]), true);
+    assert_eq!(fault(shop.act(Action::Return(units.clone()))), ReturnUnclear);
+    units.shipped = true;
+    shop.ok(Action::Return(units));
     assert_eq!(shelves(&shop), [(1, 1)], "the shipped unit came back");
     shop.ok(Action::Cancel(Cancellation::new(order)));
     assert_eq!(shelves(&shop), [(2, 0)]);
@@ -154,7 +157,11 @@ fn nothing_is_guessed_about_a_location() {
     for change in [location("north", None, 0), location("main", None, 0)] {
         assert_eq!(fault(shop.act(change)), LocationInUse);
     }
-    shop.ok(edit(1, |patch| patch.add_quantity = Some(-4)));
+    assert_eq!(fault(shop.act(edit(1, |patch| patch.add_quantity = Some(-4)))), LocationNeeded);
+    shop.ok(edit(1, |patch| {
+        patch.add_quantity = Some(-4);
+        patch.may_presume = true;
+    }));
     assert_eq!(shelves(&shop), [(0, 0), (1, 0), (4, 0)]);
 
     let order = shop.ok(buy(&[(1, 1)]));

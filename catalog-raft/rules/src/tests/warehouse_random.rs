@@ -7,15 +7,16 @@ use std::collections::BTreeMap;
 use catalog_model::{
     CommandId, KeyOrigin,
     v2::{
-        Action, Allocation, Cancellation, Command, Data, EntryKind, Erasure, Fulfilment, JournalQuery, LocationStock,
-        MAIN, NewHold, OrderDetails, OrderQuery, Outcome, Purchase, ReadScope, Return, Sells, Wait, WarehouseFault,
-        Withdrawal,
+        Action, Allocation, Cancellation, Command, Data, EntryKind, Erasure, Fulfilment, ItemPatch, JournalQuery,
+        LocationStock, MAIN, NewHold, OrderDetails, OrderQuery, Outcome, Purchase, ReadScope, Return, Sells, Wait,
+        WarehouseFault, Withdrawal,
     },
 };
 use proptest::{collection::vec, prelude::*, test_runner::RngSeed};
 
 use super::{
     Level, Limits, Replica, absent_random, add,
+    answers::{answered, for_level, track_with_count},
     corrections::{correct, read, reallocate},
     feed::Mirror,
     physical,
@@ -105,6 +106,20 @@ pub(super) fn correction((kind, item, number, [one, other], _): Step, earlier: C
         31 => strict(flag),
         32 => buy_at_till(earlier),
         _ => count_shelf(item, Some(code), 5 + number, false),
+    }
+}
+
+/// The commands of level 12. One in eight leaves its questions open.
+fn with_answers((_, item, number, [one, other], back): Step, action: Action) -> Action {
+    let starts_tracking = |patch: &ItemPatch| patch.profile.as_ref().is_some_and(|it| it.tracked == Some(true));
+    match action {
+        _ if back == 8 => action,
+        Action::ChangeItem(patch) if starts_tracking(&patch) && other > 1 => track_with_count(item, &CODES, number),
+        Action::ChangeShipment(mut change) if change.cancel && one > 1 => {
+            change.restock = Some(false);
+            Action::ChangeShipment(change)
+        }
+        _ => answered(action, CODES[one % 3]),
     }
 }
 
@@ -290,6 +305,7 @@ pub(super) fn run(levels: [Level; 2], opens_at: usize, upgrades_at: usize, entri
                 ..=RESTORE => action(step, earlier),
                 _ => correction(step, earlier, order),
             };
+            let action = if level < Level::Twelve { for_level(level, action) } else { with_answers(step, action) };
             if action.min_level() <= level as u8 {
                 sent.push(repeated.unwrap_or_else(|| new(&sent, action)));
             }

@@ -58,6 +58,7 @@ pub(crate) fn change_shipment(context: &mut Context<'_>, change: &ShipmentChange
                 let line = line.expect("each item of the record has a line");
                 commit_again(context, &mut now.sources, units, change.restock.unwrap_or(true), line);
             }
+            context.restore_former_skus(&extras.skus);
         }
         let kind = if change.cancel { EntryKind::ShipmentCancel } else { EntryKind::ShipmentChange };
         context.journal_shipment(kind, order.id, &record, journal);

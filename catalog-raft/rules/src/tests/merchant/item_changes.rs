@@ -2,7 +2,7 @@
 
 use catalog_model::{
     OrderId,
-    v2::{Action, Cancellation, NewPart, Outcome, WarningKind, Withdrawal, channel_order_id},
+    v2::{Action, NewPart, Outcome, WarningKind, Withdrawal, channel_order_id},
 };
 
 use super::{STEPS, seeds};
@@ -12,6 +12,7 @@ use crate::tests::{
     channels::{line, report, report_with, reported},
     draws::Draws,
     shop::{Shop, buy, edit, edit_profile},
+    sold_units::cancel,
     warehouse::{ship, shipments},
 };
 
@@ -197,7 +198,7 @@ impl Merchant {
         if version.is_some() {
             self.report_again(number, true);
         } else {
-            assert!(self.tell(Action::Cancel(Cancellation::new(id))).took_effect());
+            assert!(self.tell(cancel(id, Some(true))).took_effect());
         }
         if !needs_shipping || (is_shipped && version.is_none()) {
             self.shelf[item as usize] += units;

@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, ops::Range};
 use catalog_model::{
     CommandId, ItemNumber, KeyOrigin, Line, OrderId,
     v2::{
-        Action, Cancellation, Command, Cursor, Data, EntryKind, Erasure, ItemPatch, NewItem, OrderDetails, Outcome,
-        ReadScope, Return, SALES_STEP_MS, Sum, Totals, Withdrawal,
+        Action, Command, Cursor, Data, EntryKind, Erasure, ItemPatch, NewItem, OrderDetails, Outcome, ReadScope,
+        Return, SALES_STEP_MS, Sum, Totals, Withdrawal,
     },
 };
 use proptest::{collection::vec, option, prelude::*, sample::select};
@@ -15,7 +15,7 @@ use crate::{
     Level, MemoryStore,
     reports::{Bounds, Reports, Rows, bucket_of},
     rows::{self, JournalRow, Table},
-    tests::{selling::purchase, shop},
+    tests::{selling::purchase, shop, sold_units::cancel},
 };
 
 /// The first and the last share a bucket.
@@ -149,9 +149,11 @@ impl History {
             Step::BuyHold { back } => Action::BuyHold { hold: id(back) },
             Step::Return { back, item, restock } => {
                 let line = item.map(|item_number| Line { item_number, quantity: 1 });
-                Action::Return(Return::new(id(back), line.into_iter().collect(), restock))
+                let mut units = Return::new(id(back), line.into_iter().collect(), restock);
+                units.states_restock = true;
+                Action::Return(units)
             }
-            Step::Cancel { back } => Action::Cancel(Cancellation::new(id(back))),
+            Step::Cancel { back } => cancel(id(back), (self.store.level >= Level::Twelve).then_some(true)),
             Step::Erase { back } => Action::Erase(Erasure::new(vec![id(back)])),
             Step::Price { item, cost } => {
                 let mut patch = ItemPatch::new(item);
