@@ -105,13 +105,16 @@ async fn a_count_sheet_imports_back_and_undoes_no_shipment() {
     run(cluster, "list --location main --max-quantity 3").await.says("no items");
     run(cluster, "export --location bonn").await.expect(1);
     let sheet = run(cluster, "export --location berlin").await.expect(0).out;
-    assert_eq!(sheet, "item_number,sku,label,expected,on_shelf:berlin\n1,MUG,\"'=Mug\",5,5\n");
+    let revision = sheet.rsplit(',').nth(2).expect("a cell");
+    let header = "item_number,sku,label,sheet_revision,expected,on_shelf:berlin";
+    assert_eq!(sheet, format!("{header}\n1,MUG,\"'=Mug\",{revision},5,5\n"));
     assert_eq!(Shop::new(cluster).get("/v1/items:export?location=berlin").await.text(), sheet);
-    let counted = format!("import {}", file(cluster, "sheet.csv", &sheet.replace("5,5", "5,4")));
+    let counted = format!("import {}", file(cluster, "sheet.csv", &sheet.replace(",5,5", ",5,4")));
     for _ in 0..2 {
         run(cluster, &counted).await.expect(0);
     }
-    let previewed = preview(cluster, &sheet.replace("5,5", "4.0,9.0")).await["requests"][0]["body"].take();
+    let second = run(cluster, "export --location berlin").await.expect(0).out;
+    let previewed = preview(cluster, &second.replace(",4,4", ",4.0,9.0")).await["requests"][0]["body"].take();
     run(cluster, "ship ada").await.expect(0);
     assert_eq!(Shop::new(cluster).post("/v1/stock:batch", previewed).await.json()["type"], "/problems/stock-changed");
     run(cluster, &counted).await.expect(1).says("from 5 to 2");

@@ -41,7 +41,7 @@ async fn a_short_count_is_refused_skipped_or_owed() {
     run_all(
         cluster,
         &[
-            ("export --location main", 0, "Mug\",2,2"),
+            ("export --location main", 0, ",2,2\n2,,Pan,"),
             ("set-stock 1 1 --on-shelf", 1, "--accept-shortage"),
             ("set-stock 1 1 --on-shelf --accept-shortage --if-on-shelf 2", 0, "owed      2"),
             ("set-stock sku:MUG 0 --on-shelf --accept-shortage --if-on-shelf 1", 0, "owed at main: 3"),

@@ -10,12 +10,12 @@ use std::{
 };
 
 use catalog_model::{
-    CommandId, ItemNumber, KeyOrigin, Line,
+    CommandId, ItemNumber, KeyOrigin, Line, Version,
     levels::{Gate, OLDEST_LIVE_LEVEL},
     v2::{
-        Action, Allocation, CountRow, Data, HoldPurchase, ItemPatch, LocationCode, MAIN, OrderDetails, Outcome,
-        ProfilePatch, ReadScope, Sells, ShipmentChange, ShipmentRecord, StockCount, Transfer, WarehouseFault,
-        WarehouseRefusal,
+        Action, Allocation, CountRow, Cursor, Data, HoldPurchase, ItemPatch, JournalQuery, LocationCode, MAIN,
+        OrderDetails, Outcome, ProfilePatch, ReadScope, Sells, ShipmentChange, ShipmentRecord, StockCount, Transfer,
+        WarehouseFault, WarehouseRefusal,
     },
 };
 use futures::future::join_all;
@@ -24,7 +24,6 @@ use crate::{
     access::Server,
     backend::{Decided, NotPlaced, Placed, ReadOptions, request::Call},
     key::Key,
-    notes::notes_of,
     problem::Problem,
     refusals::{OUTCOME_UNKNOWN, refusal, upgrade_required},
     response::Refused,
@@ -113,14 +112,12 @@ fn start_tracking(row: &CountRow) -> Action {
 async fn cancel_and_remove(call: &Call, mut change: ShipmentChange, key: &Key) -> Result<Decided, Stop> {
     let order = change.order;
     let id = change.shipment;
-    let before = read(call, ReadScope::Order(order)).await.map_err(Stop::Unanswered)?;
-    let was_cancelled = matches!(&before, Data::Order(Ok(order)) if shipment(order, id).is_some_and(|it| it.cancelled));
     // This hint gives the rule of level 11, even if the level rises meanwhile.
     change.restock = Some(true);
     let decided = submit(call, Action::ChangeShipment(change), key).await;
-    let Some(Outcome::Shipped(details)) = outcome(&decided) else { return Ok(decided) };
-    if was_cancelled && !notes_of(&decided).is_some_and(|notes| notes.replayed) {
-        // Another request has cancelled the shipment, so this one changes nothing.
+    let (Ok(placed), Some(Outcome::Shipped(details))) = (&decided, outcome(&decided)) else { return Ok(decided) };
+    if !is_in_journal(call, placed.answer.version).await? {
+        // Another request had cancelled the shipment, so this one has changed nothing.
         return Ok(decided);
     }
     let mut corrections = Vec::new();
@@ -135,6 +132,16 @@ async fn cancel_and_remove(call: &Call, mut change: ShipmentChange, key: &Key) -
     }
     let left = "the shipment was cancelled, but its units were added to the shelf: count the shelf";
     correct(call, decided, corrections, left).await
+}
+
+/// Whether the write at `version` has a journal entry. A failure leaves the outcome unknown.
+async fn is_in_journal(call: &Call, version: Version) -> Result<bool, Stop> {
+    let query = JournalQuery::new(Some(Cursor { version, step: 0 }), 1, false);
+    match read(call, ReadScope::Journal(query)).await {
+        Ok(Data::Journal(_)) => Ok(true),
+        Ok(Data::CursorGone { .. }) => Ok(false),
+        _ => Err(Stop::Unanswered(NotPlaced::Unknown)),
+    }
 }
 
 fn shipment(order: &OrderDetails, id: u64) -> Option<&ShipmentRecord> {

@@ -119,7 +119,7 @@ fn a_batch_of_an_unknown_level_says_what_to_install() {
 fn keys_keep_their_bytes() {
     let families = "meta log state items profiles shop order_extras orders order_ids dedup lasting lasting_ids holds customer_limits \
                     customer_units journal waiting_lists places customer_orders postings sales shelves unshipped webhooks \
-                    surpluses removed_tokens";
+                    surpluses removed_tokens permanent_keys";
     assert_eq!(keys::all().collect::<Vec<_>>().join(" "), families);
     let names = [
         keys::META_FORMAT,

@@ -13,41 +13,41 @@ north PUT /v1/locations/north {}
 
 /// Lines for [`trade::run`]. `#` stands for the stage's number, and `@` for its currency.
 const ANSWERS: &str = r#"
-a-# POST /v1/items {"item_number": #01, "title": "Counted", "cost": 1, "quantity": 10}
+a-# POST /v1/items {"item_number": #01, "title": "Counted", "topic": "t", "cost": 1, "quantity": 10}
 a-count-# PUT /v1/items/#01/stock {"on_hand": 8, "overwrite": true}
 a-batch-# POST /v1/stock:batch {"counts": [{"item_number": #01, "on_hand": 7}], "overwrite": true}
-b-# POST /v1/items {"item_number": #02, "title": "Half shipped", "cost": 1, "quantity": 10}
+b-# POST /v1/items {"item_number": #02, "title": "Half shipped", "topic": "t", "cost": 1, "quantity": 10}
 b-order-# POST /v1/orders {"lines": [{"item_number": #02, "quantity": 2}]}
 b-parcel-# POST /v1/orders/b-order-#/shipments {"lines": [{"item_number": #02, "quantity": 1}]}
 b-return-# POST /v1/orders/b-order-#/returns {"lines": [{"item_number": #02, "quantity": 1}], "unshipped": false}
-c-# POST /v1/items {"item_number": #03, "title": "Returned after a count", "cost": 1, "quantity": 5}
+c-# POST /v1/items {"item_number": #03, "title": "Returned after a count", "topic": "t", "cost": 1, "quantity": 5}
 c-order-# POST /v1/orders {"lines": [{"item_number": #03, "quantity": 2}], "shipped": true}
 c-count-# PUT /v1/items/#03/stock {"on_shelf": 5, "if_on_shelf": 3}
 c-return-# POST /v1/orders/c-order-#/returns {"restock": true}
-d-# POST /v1/items {"item_number": #04, "title": "Not in the count", "cost": 1, "quantity": 5}
+d-# POST /v1/items {"item_number": #04, "title": "Not in the count", "topic": "t", "cost": 1, "quantity": 5}
 d-order-# POST /v1/orders {"lines": [{"item_number": #04, "quantity": 2}]}
 d-parcel-# POST /v1/orders/d-order-#/shipments {}
 d-count-# PUT /v1/items/#04/stock {"on_shelf": 5, "if_on_shelf": 3}
 d-cancel-# POST /v1/orders/d-order-#/shipments/1/cancel {"restock": true}
 d-again-# POST /v1/orders/d-order-#/shipments/1/cancel {"restock": false}
-e-# POST /v1/items {"item_number": #05, "title": "In the count", "cost": 1, "quantity": 5}
+e-# POST /v1/items {"item_number": #05, "title": "In the count", "topic": "t", "cost": 1, "quantity": 5}
 e-order-# POST /v1/orders {"lines": [{"item_number": #05, "quantity": 2}]}
 e-parcel-# POST /v1/orders/e-order-#/shipments {}
 e-count-# PUT /v1/items/#05/stock {"on_shelf": 5, "if_on_shelf": 3}
 e-cancel-# POST /v1/orders/e-order-#/shipments/1/cancel {"restock": false}
 e-again-# POST /v1/orders/e-order-#/shipments/1/cancel {"restock": false}
-f-# POST /v1/items {"item_number": #06, "title": "Untracked", "cost": 1, "quantity": 10, "tracked": false}
+f-# POST /v1/items {"item_number": #06, "title": "Untracked", "topic": "t", "cost": 1, "quantity": 10, "tracked": false}
 f-order-# POST /v1/orders {"lines": [{"item_number": #06, "quantity": 8}], "shipped": true}
 f-count-# PUT /v1/items/#06/stock {"on_shelf": 3, "tracked": true, "overwrite": true}
 f-sale-# POST /v1/orders {"lines": [{"item_number": #06, "quantity": 1}]}
-g-# POST /v1/items {"item_number": #07, "title": "On two shelves", "cost": 1, "quantity": 10}
+g-# POST /v1/items {"item_number": #07, "title": "On two shelves", "topic": "t", "cost": 1, "quantity": 10}
 g-transfer-# POST /v1/transfers {"from": "main", "to": "north", "lines": [{"item_number": #07, "quantity": 5}]}
 g-hold-# POST /v1/holds {"lines": [{"item_number": #07, "quantity": 2}], "seconds": 3600}
 g-buy-# POST /v1/holds/g-hold-#/order {"shipped": true, "locations": ["north"]}
-h-# POST /v1/items {"item_number": #08, "sku": "H-#", "title": "Withdrawn", "cost": 1, "quantity": 3}
+h-# POST /v1/items {"item_number": #08, "sku": "H-#", "title": "Withdrawn", "topic": "t", "cost": 1, "quantity": 3}
 h-order-# POST /v1/orders {"lines": [{"item_number": #08, "quantity": 3}]}
 h-withdraw-# DELETE /v1/items/#08 {}
-h-again-# POST /v1/items {"item_number": #09, "sku": "H-#", "title": "Back", "cost": 1, "quantity": 1, "without_withdrawn": true}
+h-again-# POST /v1/items {"item_number": #09, "sku": "H-#", "title": "Back", "topic": "t", "cost": 1, "quantity": 1, "without_withdrawn": true}
 currency-# PATCH /v1/shop {"currency": "@", "keep_prices": true}
 "#;
 
@@ -125,7 +125,7 @@ async fn a_refused_correction_is_not_reported_as_success() {
     let cluster = start_earlier("upgrade-correction").await;
     let shop = Shop::new(&cluster);
     let script = r#"
-        item POST /v1/items {"item_number": 901, "title": "Only at main", "cost": 1, "quantity": 5}
+        item POST /v1/items {"item_number": 901, "title": "Only at main", "topic": "t", "cost": 1, "quantity": 5}
         hold POST /v1/holds {"lines": [{"item_number": 901, "quantity": 2}], "seconds": 3600}
     "#;
     for line in script.trim().lines() {
@@ -133,7 +133,7 @@ async fn a_refused_correction_is_not_reported_as_success() {
     }
     let buy =
         async |location| shop.post("/v1/holds/hold/order", json!({"shipped": true, "locations": [location]})).await;
-    assert_eq!(buy("south").await.json()["code"], "no-such-location");
+    assert_eq!(buy("south").await.json()["type"], "/problems/no-such-location");
     shop.get("/v1/holds/hold?read=linearizable").await.expect(200);
     for _ in 0..2 {
         let problem = buy("north").await.expect(503).json();
@@ -144,7 +144,7 @@ async fn a_refused_correction_is_not_reported_as_success() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_retry_of_a_write_that_was_accepted_by_a_guess_gets_its_first_answer() {
     const SALES: &str = r#"
-item POST /v1/items {"item_number": 901, "title": "Mug", "cost": 1, "quantity": 10}
+item POST /v1/items {"item_number": 901, "title": "Mug", "topic": "t", "cost": 1, "quantity": 10}
 order POST /v1/orders {"lines": [{"item_number": 901, "quantity": 4}]}
 parcel POST /v1/orders/order/shipments {"lines": [{"item_number": 901, "quantity": 2}]}
 "#;
@@ -179,7 +179,10 @@ parcel POST /v1/orders/order/shipments {"lines": [{"item_number": 901, "quantity
             let answer = send(&shop, &retry).await.expect(status);
             assert_eq!(answer.header("idempotent-replayed"), Some("true"), "{retry}");
         }
-        assert_eq!(send(&shop, &format!("new-{request}}}")).await.expect(409).json()["code"], code);
+        assert_eq!(
+            send(&shop, &format!("new-{request}}}")).await.expect(409).json()["type"],
+            format!("/problems/{code}")
+        );
     }
     assert_eq!(available(&shop, 901).await, 6);
 }
@@ -188,17 +191,18 @@ parcel POST /v1/orders/order/shipments {"lines": [{"item_number": 901, "quantity
 async fn strict_stock_is_a_setting_only_until_the_level_rises() {
     let cluster = start_earlier("upgrade-strict").await;
     let shop = Shop::new(&cluster);
-    trade::run(&shop, r#"item POST /v1/items {"item_number": 901, "title": "Mug", "cost": 1, "quantity": 10}"#).await;
+    let mug = r#"item POST /v1/items {"item_number": 901, "title": "Mug", "topic": "t", "cost": 1, "quantity": 10}"#;
+    trade::run(&shop, mug).await;
     trade::run(&shop, r#"order POST /v1/orders {"lines": [{"item_number": 901, "quantity": 4}]}"#).await;
     let set = async |is_strict| shop.patch("/v1/shop", json!({"strict_stock": is_strict})).await;
     let count = async || shop.put("/v1/items/901/stock", json!({"on_hand": 6, "overwrite": true})).await;
     set(true).await.expect(200);
-    assert_eq!(count().await.expect(409).json()["code"], "count-unclear");
+    assert_eq!(count().await.expect(409).json()["type"], "/problems/count-unclear");
     set(false).await.expect(200);
     count().await.expect(200);
 
     cluster.finish_upgrade().await.expect("the replica is new");
-    assert_eq!(count().await.expect(409).json()["code"], "count-unclear");
+    assert_eq!(count().await.expect(409).json()["type"], "/problems/count-unclear");
     set(false).await.expect(422);
     set(true).await.expect(200);
 }

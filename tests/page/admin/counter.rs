@@ -289,7 +289,7 @@ async fn the_words_are_plain(admin: &Admin) {
     admin.visit("items/11", "Location On shelf To ship Available").await;
     admin.sees(VIEW, "Market stall Sells only if an order chooses it 5 0 5 set aside").await;
     admin.looks_right("counter-locations").await;
-    admin.visit("settings", "Shipments Recorded Connected programs If one does not say where sold units are").await;
+    admin.visit("settings", "Shipments Recorded Pictures from").await;
     admin.looks_right("counter-settings").await;
     admin.visit("orders", "£0.50 refunded").await;
     admin.looks_right("counter-orders").await;

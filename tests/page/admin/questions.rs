@@ -103,6 +103,10 @@ async fn a_sale_names_its_shelf_and_tracking_starts_with_a_count_of_each() {
         admin.post("/v1/items", card).await;
         admin.count_shelf(item, json!({"on_shelf": 2, "location": "north"})).await;
     }
+    // Without shipments, the store does not follow the units of untracked items.
+    for shipments in [false, true] {
+        admin.patch("/v1/shop", json!({"shipments": shipments})).await;
+    }
     admin.visit("items/2", "Not tracked").await;
     admin.choose("Edit").await;
     admin.fill("title", "Postcard").await;

@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use catalog_model::{Command, CommandId, Order, OrderId, Outcome, Revision};
+use catalog_model::{Action, Command, CommandId, Order, OrderId, Outcome, Revision};
 
 use super::{
     Catalogue, IdempotencyKeyRow, Ledger, Level, Limits, Replica, add, change, client, command, order, rows::Table,
@@ -16,17 +16,23 @@ fn again(replica: &Replica, command: &Command) -> Command {
     Command { born: replica.catalogue.applied(), ..command.clone() }
 }
 
-/// The `n`-th change of stock, with its own client-chosen key.
+/// The `n`-th change of a price, with its own client-chosen key. The key of a delivery would be kept for ever.
 fn change_of(n: u128) -> Command {
-    client(command(1000 + n, change(1, 1)))
+    let cost = Some(100 + n as u64);
+    let action =
+        Action::ChangeItem { item_number: 1, title: None, topic: None, cost, add_quantity: None, if_match: None };
+    client(command(1000 + n, action))
 }
 
-fn send(replica: &mut Replica, n: u128) -> Outcome {
+/// Sends the `n`-th change, and returns whether it got an earlier answer.
+fn send(replica: &mut Replica, n: u128) -> bool {
     let command = again(replica, &change_of(n));
-    replica.one(command).outcome
+    let answer = replica.one(command);
+    assert!(matches!(answer.outcome, Outcome::Changed(_)), "{answer:?}");
+    answer.version.revision < replica.catalogue.applied()
 }
 
-/// Whether the first change, which took the stock from 5 to 6, still gets its first answer.
+/// Whether the first change still gets its first answer.
 fn is_first_remembered(replica: &Replica) -> bool {
     let mut copy = Replica {
         newest: replica.newest,
@@ -35,7 +41,7 @@ fn is_first_remembered(replica: &Replica) -> bool {
         catalogue: replica.store.restore(replica.limits).unwrap(),
         store: replica.store.clone(),
     };
-    matches!(send(&mut copy, 0), Outcome::Changed(item) if item.quantity == 6)
+    send(&mut copy, 0)
 }
 
 /// The window alone would let a change that is sent again after 50,000 entries take effect twice.
@@ -74,9 +80,9 @@ fn before_the_third_level_nothing_lasts() {
     send(&mut replica, 0);
     replica.idle(11);
     assert_eq!((replica.level(), replica.catalogue.idempotency_keys().keys), (Level::NEWEST, 0));
-    assert!(matches!(send(&mut replica, 0), Outcome::Changed(item) if item.quantity == 7), "as it always was");
+    assert!(!send(&mut replica, 0), "as it always was");
     replica.idle(11);
-    assert!(matches!(send(&mut replica, 0), Outcome::Changed(item) if item.quantity == 7));
+    assert!(send(&mut replica, 0));
 }
 
 /// A replica with a window of two entries, which keeps records for ten minutes instead of a day.

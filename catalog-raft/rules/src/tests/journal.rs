@@ -66,11 +66,12 @@ fn each_movement_has_one_entry_and_holds_have_none() {
             Count,
             Order,
             Count,
+            Count,
             Withdrawn,
             Order
         ]
     );
-    assert_eq!(changes, [9, -4, 1, 0, 2, 0, -3, 2, 0, 0, -7, 0]);
+    assert_eq!(changes, [9, -4, 1, 0, 2, 0, -3, 2, 0, 0, 0, -7, 0]);
 }
 
 #[test]

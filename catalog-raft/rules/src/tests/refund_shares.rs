@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog_model::v2::{Action, Data, EntryKind, JournalQuery, NewPart, ReadScope, Refund, Return};
+use catalog_model::v2::{Action, Data, EntryKind, JournalQuery, LineReturn, NewPart, ReadScope, Refund, Return};
 
 use super::{
     Level,
@@ -63,7 +63,13 @@ fn no_item_nets_less_than_zero_or_keeps_an_amount_without_units() {
             if draws.one_in(2) {
                 shop.act(Action::Refund(refund));
             } else {
-                shop.ok(Action::Return(Return::new(order, lines(&[(item, 1)]), true)));
+                // Item 2 is in the kit too, whose unit comes back first or last.
+                let is_kits = item == 3 || (item == 2 && (kept[&2] == 2) == seed.is_multiple_of(2));
+                let mut line = LineReturn::new(if is_kits { "3".into() } else { item.to_string().into() }, 1);
+                line.item_number = is_kits.then_some(item);
+                let mut units = Return::new(order, Vec::new(), true);
+                units.basket_lines.push(line);
+                shop.ok(Action::Return(units));
                 kept.entry(item).and_modify(|units| *units -= 1);
                 kept.retain(|_, units| *units > 0);
             }

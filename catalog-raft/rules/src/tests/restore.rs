@@ -37,7 +37,7 @@ fn a_flipped_bit_in_any_row_is_found() {
                 };
                 assert!(is_found(store.restore_verified(replica.limits)), "{table:?} {key:?} bit {bit}");
                 // A start from the replica's own disk does not verify these tables.
-                if !matches!(table, Table::Orders | Table::IdempotencyKeys | Table::Journal) {
+                if !matches!(table, Table::Orders | Table::IdempotencyKeys | Table::PermanentKeys | Table::Journal) {
                     assert!(is_found(store.restore(replica.limits)), "{table:?} {key:?} bit {bit}");
                 }
             }

@@ -97,22 +97,27 @@ fn a_skip_stops_at_an_opening() {
 }
 
 #[test]
-fn a_key_is_remembered_for_a_day_and_that_of_an_order_for_ever() {
+fn a_key_is_remembered_for_a_day_and_those_of_orders_and_deliveries_for_ever() {
     let mut shop = Shop::new(&[5]);
+    let price = |cost| edit(1, |patch| patch.cost = Some(cost));
+    let cost = |shop: &Shop| shop.replica.catalogue.view.item(1).unwrap().cost;
     let deliver = || edit(1, |patch| patch.add_quantity = Some(10));
     let buy = || super::shop::buy(&[(1, 1)]);
     let order = shop.ok(buy());
     let delivery = shop.ok(deliver());
+    let early = shop.ok(price(20));
     shop.skip(DAY - 10);
-    shop.send(delivery, deliver());
-    assert_eq!(shop.stock(1), (14, 0));
-    let recent = shop.ok(deliver());
+    let recent = shop.ok(price(30));
+    shop.ok(price(40));
+    shop.send(early, price(20));
+    assert_eq!(cost(&shop), 40);
     shop.skip(10);
-    shop.send(recent, deliver());
+    shop.send(recent, price(30));
     assert!(matches!(shop.send(order, buy()), Outcome::Placed(_)));
-    assert_eq!(shop.stock(1), (24, 0));
     shop.send(delivery, deliver());
-    assert_eq!(shop.stock(1), (34, 0));
+    assert_eq!((shop.stock(1), cost(&shop)), ((14, 0), 40));
+    shop.send(early, price(20));
+    assert_eq!(cost(&shop), 20);
 }
 
 proptest! {

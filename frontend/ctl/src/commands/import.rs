@@ -153,6 +153,8 @@ async fn carry_out(
         return Ok(());
     };
     note(&stock_progress);
+    // The result has been shown, so the items that were left out are a definite failure.
+    tools.has_written = false;
     stock_progress.check_complete()
 }
 

@@ -110,7 +110,7 @@ fn a_delivery_asks_for_its_location_and_about_promised_units() {
     run(&store, "location add north").expect(0);
     deliver(&store, "SKU,Qty\nB,3\n", &[]).expect(1).says("--into CHOOSE");
     deliver(&store, "SKU,Qty\nB,3\n", &["--into", "north"]).expect(0);
-    run(&store, "export --location north").expect(0).prints("2,B,Pot,3,3");
+    run(&store, "export --location north").expect(0).prints(",3,3\n3,C,Jug,");
 }
 
 #[test]

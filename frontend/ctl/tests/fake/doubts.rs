@@ -14,6 +14,7 @@ const ONE_OF_TWO_OWED: &[&str] = &[
     "location set berlin --sells when-named",
 ];
 const COUNTED_SINCE: &[&str] = &[SHIPMENTS, "buy 1x2 --key ada", "ship ada", "set-stock 1 10 --on-shelf --overwrite"];
+const PROMISED: &[&str] = &[SHIPMENTS, "add-stock 1 20 --promised"];
 const WITHDRAWN: &[&str] = &[SHIPMENTS, "buy 1x3", "withdraw 1"];
 const TWO_SHELVES: &[&str] = &[SHIPMENTS, "location add berlin", "add-stock 1 5 --location berlin"];
 const TWO_PRICES: &[&str] = &["buy 1x2 id=paid 1 unit-cost=0 id=gift --key ada"];
@@ -81,7 +82,7 @@ fn a_write_off_asks_whether_its_units_are_missing() {
 #[test]
 fn a_delivery_asks_whether_it_brings_the_promised_units() {
     let outcomes = [("y", "--arrived yes", 30), ("n", "--arrived no", 35)];
-    assert_asks(&["add-stock 1 20 --promised"], "add-stock 1 5", "20 are promised", "/quantity", &outcomes);
+    assert_asks(PROMISED, "add-stock 1 5", "20 are promised", "/quantity", &outcomes);
 }
 
 #[test]
@@ -101,8 +102,7 @@ fn a_count_asks_whether_it_includes_sold_and_promised_units() {
     for command in ["set-stock 1 8 --overwrite", "set-stock sku:MUG 8 --overwrite"] {
         assert_asks(PARTLY_SHIPPED, command, "2 are sold and not shipped", "/quantity", &outcomes);
     }
-    let promised = &[SHIPMENTS, "add-stock 1 20 --promised"];
-    assert_asks(promised, "set-stock 1 8 --overwrite", "20 are promised", "/quantity", &[("y", "--on-shelf", 28)]);
+    assert_asks(PROMISED, "set-stock 1 8 --overwrite", "20 are promised", "/quantity", &[("y", "--on-shelf", 28)]);
 }
 
 #[test]
@@ -207,7 +207,7 @@ fn a_change_of_many_items_asks_about_each_until_an_answer_is_missing() {
 
 #[test]
 fn a_command_with_a_key_takes_effect_once_however_often_it_is_answered() {
-    let desk = shop(&["add-stock 1 20 --promised"]);
+    let desk = shop(PROMISED);
     for _ in 0..2 {
         answer(&desk, "add-stock 1 5 --key monday", &["n"]).expect(0);
         assert_eq!(figure(&desk, "/quantity"), 35);

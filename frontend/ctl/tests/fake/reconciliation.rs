@@ -10,7 +10,7 @@ use std::{
 
 use catalog_model::{
     Buyer, CommandId, KeyOrigin, Line,
-    v2::{Action, Command, ItemPatch, NewItem, Purchase, Return},
+    v2::{Action, Command, CountRow, ItemPatch, NewItem, Purchase, Return, StockCount},
 };
 use catalog_rules::{Level, MemoryStore};
 use serde_json::{Value, json};
@@ -88,10 +88,17 @@ impl Shop {
         ids
     }
 
-    fn track_postage(&mut self, is_tracked: bool) {
+    fn untrack_postage(&mut self) {
         let mut patch = ItemPatch::new(POSTAGE);
-        patch.profile.get_or_insert_default().tracked = Some(is_tracked);
+        patch.profile.get_or_insert_default().tracked = Some(false);
         self.submit([Action::ChangeItem(patch)]);
+    }
+
+    fn track_postage(&mut self) {
+        let mut row = CountRow::new(POSTAGE, 5);
+        row.overwrite = true;
+        row.tracked = true;
+        self.submit([Action::CountStock(StockCount::new(vec![row]))]);
     }
 }
 
@@ -101,7 +108,7 @@ fn write_orders(orders: u64, path: &Path) {
     shop.backup.tables.clear();
     let item = |number| NewItem::new(Some(number), format!("Book {number}").into(), "books".into(), 1_000, orders);
     shop.submit((1..=ITEMS).map(item).map(Action::AddItem));
-    shop.track_postage(false);
+    shop.untrack_postage();
     let buy = |n: u64| {
         let lines = [1 + n % (ITEMS - 1), POSTAGE].map(|item_number| Line { item_number, quantity: 1 }.into());
         let buyer = Buyer { customer: Some(format!("customer-{n}").into()), note: None };
@@ -111,7 +118,7 @@ fn write_orders(orders: u64, path: &Path) {
         let ids = shop.submit((first..orders.min(first + BATCH)).map(buy));
         shop.submit(ids.into_iter().step_by(10).map(|id| Action::Return(Return::new(id, Vec::new(), true))));
     }
-    shop.track_postage(true);
+    shop.track_postage();
     shop.backup.header.format = Level::NEWEST.format();
     shop.backup.header.state = shop.store.catalogue().meta();
     shop.backup.write(path);

@@ -37,7 +37,9 @@ export function openQuestion({ title, text, fields = [], choices, apply }) {
     h("div", { class: "answers" }, choices.map(([label, value]) => button(label, () => choose(value)))),
     h("div", { class: "dialog-foot" }, alert, actions(button("Go back", closeQuestion))));
   // Stay in front of the other dialogs in the document too, so that `dialog[open]` finds the top one.
-  document.body.prepend(dialog);
+  const form = document.querySelector("dialog[open]");
+  if (form) form.before(dialog);
+  else document.body.append(dialog);
   dialog.showModal();
   // No answer has the focus, so that a stray Enter cannot give one.
   (dialog.querySelector("input") ?? heading).focus();

@@ -450,7 +450,7 @@ fn extensions() {
 fn returns() {
     let good = (vec(lines(), 0..6), any::<Option<bool>>()).prop_map(|(lines, restock)| {
         let mut units = Return::new(ID, lines, restock.unwrap_or(true));
-        units.states_restock = restock.is_some();
+        units.states_restock = restock == Some(true);
         Action::Return(units)
     });
     v1("bodies of returns", good, |body| parse_return(ID, JSON, body));

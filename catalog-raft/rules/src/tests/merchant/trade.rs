@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog_model::v2::{Action, OrderWarning, Outcome, Sells, channel_order_id};
+use catalog_model::v2::{Action, OrderWarning, Outcome, Sells, WarehouseFault, channel_order_id};
 
 use super::{
     Habit,
@@ -11,9 +11,10 @@ use super::{
 use crate::tests::{
     Level,
     absent_units::{arrive, count_short},
+    answers::track_with_count,
     draws::Draws,
     shop::{Shop, buy, edit_profile},
-    warehouse::{location, ship, shipments},
+    warehouse::{fault, location, ship, shipments},
 };
 
 pub(super) const ITEMS: [u64; 2] = [1, 2];
@@ -202,7 +203,22 @@ impl Merchant {
             *self.shelf(item, location) -= 1;
             self.tell(ship(order, &[], None));
         }
-        self.tell(edit_profile(item, |profile| profile.tracked = Some(!is_tracked)));
+        let switch = edit_profile(item, |profile| profile.tracked = Some(!is_tracked));
+        self.log.push(format!("{switch:?}"));
+        let outcome = self.shop.act(switch);
+        if !outcome.took_effect() {
+            assert_eq!(fault(outcome), WarehouseFault::CountNeeded);
+            self.track_by_count(item);
+        }
+    }
+
+    fn track_by_count(&mut self, item: u64) {
+        let Action::CountStock(mut count) = track_with_count(item, &LOCATIONS, 0) else { unreachable!() };
+        for (row, units) in count.rows.iter_mut().zip(self.shelves[&item]) {
+            row.on_hand = units;
+        }
+        count.accept_shortage = true;
+        self.tell(Action::CountStock(count));
     }
 
     fn count(&mut self, item: u64) {

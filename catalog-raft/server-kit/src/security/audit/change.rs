@@ -129,7 +129,7 @@ pub fn describe(action: &Action) -> Option<Value> {
             reference = change.reference.as_ref();
             json!({
                 "order": change.order.to_string(), "shipment": change.shipment, "cancelled": change.cancel.then_some(true),
-                "reason": change.reason,
+                "restock": change.restock, "reason": change.reason,
             })
         }
         Action::Reallocate(units) => json!({
@@ -247,6 +247,9 @@ fn describe_count(row: &CountRow) -> Value {
     }
     if row.without_committed {
         count["without_committed"] = true.into();
+    }
+    if row.tracked {
+        count["tracked"] = true.into();
     }
     if row.promised {
         count["promised"] = true.into();

@@ -1,8 +1,13 @@
 //! A write that answers can still change, with its keys.
 
+use std::collections::BTreeMap;
+
 use reqwest::Method;
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{
+    Value,
+    value::{RawValue, to_raw_value},
+};
 
 use crate::{command_line::CommandLine, commands::body, http::StoreRequest, key::Key, problem::Problem};
 
@@ -29,6 +34,8 @@ pub struct Draft {
     pub(super) path: String,
     /// Null for a request without a body.
     pub body: Value,
+    /// The item's options as they were first written. Their order matters, and `body` sorts them.
+    options: Option<Box<RawValue>>,
     pub(super) key: Key,
     /// Set once no command line can say the answers. A retry with this key gets the remembered refusals, and asks
     /// again.
@@ -38,8 +45,11 @@ pub struct Draft {
 
 impl Draft {
     pub fn new(subject: Subject, method: Method, path: impl Into<String>, json: &impl Serialize, key: Key) -> Self {
-        let body = serde_json::from_slice(&body(json)).expect("it was just written as JSON");
-        Self { subject, method, path: path.into(), body, key, asking_key: None, is_answered: false }
+        let written = body(json);
+        let body = serde_json::from_slice(&written).expect("it was just written as JSON");
+        let fields = serde_json::from_slice::<BTreeMap<String, Box<RawValue>>>(&written);
+        let options = fields.ok().and_then(|mut fields| fields.remove("options"));
+        Self { subject, method, path: path.into(), body, options, key, asking_key: None, is_answered: false }
     }
 
     /// Makes this one of several writes of a command, which is retried as a whole with `key`.
@@ -49,7 +59,12 @@ impl Draft {
     }
 
     pub fn request(&self) -> StoreRequest {
-        let json = (!self.body.is_null()).then(|| body(&self.body));
+        let json = self.body.as_object().map(|fields| {
+            let raw = |value| to_raw_value(value).expect("a JSON value is JSON");
+            let mut fields: BTreeMap<_, _> = fields.iter().map(|(name, value)| (name.as_str(), raw(value))).collect();
+            fields.extend(self.options.clone().map(|options| ("options", options)));
+            body(&fields)
+        });
         StoreRequest::write(self.method.clone(), &self.path, json, &self.key.text).repeated(self.key.is_given)
     }
 

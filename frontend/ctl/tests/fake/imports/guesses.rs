@@ -28,14 +28,11 @@ pub fn import(store: &FakeStore, text: &str, options: &str) -> Run {
 #[test]
 fn a_count_leaves_out_the_item_that_was_sold_meanwhile() {
     // The first file is streamed, and the second has a plan.
-    for (text, lost) in [
-        (csv(1, 3), Reply::Refuse(503, "outcome-unknown", None)),
-        ("item_number,on_hand\n1,1\n2,2\n3,3\n".to_owned(), Reply::Refuse(503, "unavailable", None)),
-    ] {
+    for text in [csv(1, 3), "item_number,on_hand\n1,1\n2,2\n3,3\n".to_owned()] {
         let store = FakeStore::open(3);
         let (_folder, file) = file(&text);
         let arguments = ["import", path(&file), "--existing", "update", "--stock", "set"];
-        store.reply_with([Reply::ServeReads, lost, OUTAGE]);
+        store.reply_with([Reply::ServeReads, Reply::Refuse(503, "outcome-unknown", None), OUTAGE]);
         assert_ne!(ctl(&store, &arguments).status, 0);
         store.state().sell(2, 1);
         ctl(&store, &arguments).expect(1).says("changed during the import").says("catalogctl set-stock: 2\n");
@@ -111,7 +108,7 @@ fn an_item_without_a_price_goes_on_sale_only_with_a_stated_one() {
 
 #[test]
 fn the_sold_units_of_a_withdrawn_item_stop_a_row_with_its_sku() {
-    let store = store_after(1, &["shop --shipments yes", "change 1 --sku MUG", "buy 1x3", "withdraw 1 --yes"]);
+    let store = store_after(1, &["shop --shipments yes", "change 1 --sku MUG", "buy 1x3", "withdraw 1"]);
     let text = "item_number,title,topic,cost,quantity,sku\n2,Mug,t,5,4,MUG\n";
     import(&store, text, "").expect(1).says("has 3 sold and not shipped").says("--count without-committed");
     import(&store, text, "--count without-committed").expect(0);

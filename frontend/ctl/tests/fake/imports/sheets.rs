@@ -77,13 +77,15 @@ fn a_sheet_of_another_history_is_refused_and_one_without_revisions_goes_by_expec
 
 #[test]
 fn an_interrupted_import_of_a_sheet_notices_the_moves_since() {
-    let store = FakeStore::open(1);
-    let (_folder, file) = file(&sheet_with(&store, 90));
-    store.reply_with([Reply::ServeReads, OUTAGE]);
-    ctl(&store, &["import", path(&file)]).expect(3);
-    for line in ["add-stock 1 1", "buy 1"] {
+    // The last row is alone in the second request.
+    let store = FakeStore::open(1001);
+    let sheet = run(&store, "export --location main").expect(0).out;
+    let (_folder, file) = file(&sheet.replace(",100\n", ",90\n"));
+    store.reply_with([Reply::ServeReads, Reply::Serve, Reply::ServeReads, OUTAGE]);
+    assert_ne!(ctl(&store, &["import", path(&file)]).status, 0);
+    for line in ["add-stock 1001 1", "buy 1001"] {
         run(&store, line).expect(0);
     }
-    ctl(&store, &["import", path(&file)]).expect(1).says("catalogctl set-stock: 1\n");
-    assert_eq!(store.state().item(1).quantity, 100);
+    ctl(&store, &["import", path(&file)]).expect(1).says("catalogctl set-stock: 1001\n");
+    assert_eq!([1000, 1001].map(|n| store.state().item(n).quantity), [90, 100]);
 }
