@@ -1,6 +1,6 @@
 //! Carries out three answers that a store of level 11 cannot take: `tracked` in a count, `restock: false` in the
-//! cancellation of a shipment, and `locations` in the purchase of a hold. The write goes without the answer, and further
-//! writes then correct the stock. Delete this module together with [`TAKES_ALL_ANSWERS`].
+//! cancellation of a shipment, and `locations` in the purchase of a hold. The write goes without the answer, and
+//! further writes then correct the stock. Delete this module together with [`TAKES_ALL_ANSWERS`].
 //!
 //! Each correction has a derived key, so a retry of the request completes the corrections and repeats none.
 

@@ -29,7 +29,8 @@ pub struct ShipmentCancellation {
     #[schema(value_type = Option<schema::Reason>)]
     pub reason: Option<String>,
     /// Whether the units are added to the shelf. Send false if a stock count has already included them, or if nobody
-    /// knows: the order then takes them from the free units. Required if a count has found a surplus since the shipment.
+    /// knows: the order then takes them from the free units. Required if a count has found a surplus since the
+    /// shipment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restock: Option<bool>,
 }

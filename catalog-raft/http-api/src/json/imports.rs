@@ -60,7 +60,8 @@ with_profile! {
         /// Applies the batch only if this row's item exists and still has these values.
         #[serde(default, deserialize_with = "optional_object", skip_serializing_if = "Option::is_none")]
         pub if_unchanged: Option<Box<ItemValues>>,
-        /// Confirms that the initial stock leaves out the sold and held units of a withdrawn item that had the same SKU.
+        /// Confirms that the initial stock leaves out the sold and held units of a withdrawn item that had the same
+        /// SKU.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(default = false)]
         pub without_withdrawn: Option<bool>,

@@ -179,7 +179,8 @@ with_profile! {
         #[serde(default, deserialize_with = "optional_objects", skip_serializing_if = "Option::is_none")]
         #[schema(max_items = 99)]
         pub locations: Option<Vec<UnitsAt>>,
-        /// Confirms that the initial stock leaves out the sold and held units of a withdrawn item that had the same SKU.
+        /// Confirms that the initial stock leaves out the sold and held units of a withdrawn item that had the same
+        /// SKU.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(default = false)]
         pub without_withdrawn: Option<bool>,

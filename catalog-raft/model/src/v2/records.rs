@@ -90,8 +90,8 @@ record! {
         arrived: Option<bool> = (tag 13, level 9),
         /// Allows removing promised (preorder) units that are already sold. Those units are then recorded as owed.
         accept_shortage: bool = (tag 14, level 9),
-        /// Set by the compatible routes, which cannot state `arrived` or `location`. A delivery then brings the promised
-        /// units, and a removal takes its units as an order would.
+        /// Set by the compatible routes, which cannot state `arrived` or `location`. A delivery then brings the
+        /// promised units, and a removal takes its units as an order would.
         #[doc(hidden)]
         may_presume: bool = (tag 15, level 12),
     }

@@ -111,8 +111,8 @@ fn caption(report: &SalesReport) -> String {
     format!("sales from {} to {}, time zone {}", shown(&report.from, false), shown(&report.to, true), report.zone)
 }
 
-/// Formats a sales report as a table. The columns for discounts, refunds, corrections and unmatched lines appear only if
-/// the report has such amounts.
+/// Formats a sales report as a table. The columns for discounts, refunds, corrections and unmatched lines appear only
+/// if the report has such amounts.
 fn table(report: &SalesReport, prices: Prices) -> String {
     let rows = report.rows.iter().map(|row| {
         let name = row.item_number.map(|number| number.to_string()).or_else(|| period_of(row).map(Into::into));

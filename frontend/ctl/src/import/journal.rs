@@ -1,5 +1,5 @@
-//! Reads what an import needs from the store's journal: past deliveries, the items' earlier prices, and the shelves that
-//! have moved since a count sheet was made.
+//! Reads what an import needs from the store's journal: past deliveries, the items' earlier prices, and the shelves
+//! that have moved since a count sheet was made.
 
 use std::collections::{BTreeSet, HashSet};
 
