@@ -75,7 +75,9 @@ pub(super) async fn answer_all(shop: &Shop<'_>, stage: usize) {
     for line in ANSWERS.replace('#', &number).replace('@', currency).lines().skip(1) {
         for _ in 0..2 {
             let answer = send(shop, line).await;
-            assert!(answer.status < 300, "{line}: {}", answer.text());
+            // The retry of a hold that has been bought since names the order instead.
+            let is_bought = line.starts_with("g-hold") && answer.json()["type"] == "/problems/already-bought";
+            assert!(answer.status < 300 || is_bought, "{line}: {}", answer.text());
         }
     }
     for (end, location, available, committed) in STOCK {
