@@ -36,7 +36,7 @@ impl OldClients {
         Some(OldConnection { clients: self, name: &hello.sender })
     }
 
-    /// The first [`MAX_NAMES`] names, sorted.
+    /// The first `MAX_NAMES` names, sorted.
     pub fn names(&self) -> Vec<String> {
         self.lock().keys().take(MAX_NAMES).cloned().collect()
     }
