@@ -10,6 +10,7 @@ use catalog_model::{
 
 use crate::{
     context::Context,
+    level::Feature,
     rows::{StoredWebhook, Table, id_key},
 };
 
@@ -35,6 +36,11 @@ pub(crate) fn change(
     }
     if let Some(headers) = &change.headers {
         stored.headers = Some(headers.clone()).filter(|headers| headers.fit()).ok_or(Outcome::Invalid)?;
+    } else if context.has(Feature::HeadersStayWithReceiver)
+        && !stored.headers.0.is_empty()
+        && change.url.as_ref().is_some_and(|url| !origin(url).eq_ignore_ascii_case(origin(&stored.webhook.url)))
+    {
+        return Err(refusal(WebhookFault::HeadersNeeded));
     }
     let webhook = &mut stored.webhook;
     if let Some(position) = change.position {
@@ -71,6 +77,14 @@ pub(crate) fn change(
     changed.secret = change.secret;
     put(context, stored.webhook.id, Some(stored));
     Ok(Outcome::WebhookChanged(changed))
+}
+
+/// The scheme, host and port of `url`, as they are written, or all of `url` if it has an unusual form. No URL library
+/// is used, because an outcome must not depend on a library's version.
+fn origin(url: &str) -> &str {
+    let Some((scheme, rest)) = url.split_once("://") else { return url };
+    let authority = rest.split(['/', '?', '#']).next().unwrap_or(rest);
+    if authority.contains(char::is_alphanumeric) { &url[..scheme.len() + "://".len() + authority.len()] } else { url }
 }
 
 fn add(context: &Context<'_>, id: CommandId, change: &WebhookChange) -> Result<StoredWebhook, Outcome> {

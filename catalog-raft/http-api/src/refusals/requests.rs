@@ -113,6 +113,9 @@ refusals! {
             "the store always refuses ambiguous requests, and nothing was done: leave strict_stock out";
         (Webhook(WebhookFault::OtherSource)) => []
             "a subscription cannot change between {ITEM_CHANGED} and the journal's types: add another subscription";
+        (Webhook(WebhookFault::HeadersNeeded)) => []
+            "the url has another scheme, host or port, which would get the subscription's secret headers, so nothing was \
+            changed: send headers too, or {{}} for none (catalogctl webhook change has --header and --no-headers)";
         (Plain(Outcome::Invalid | Outcome::Unrecognized(_))) => []
             "the request cannot be carried out as it stands, and nothing was done: check its values against \
             /openapi.json";

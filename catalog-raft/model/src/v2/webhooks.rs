@@ -300,6 +300,8 @@ pub enum WebhookFault {
     /// The event types do not match the webhook's position: a webhook follows either the journal or the feed of changed
     /// items.
     OtherSource,
+    /// The change would send the webhook's custom headers, which may be credentials, to another receiver.
+    HeadersNeeded,
 }
 
 record! {

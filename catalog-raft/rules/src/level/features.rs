@@ -138,6 +138,8 @@ features! {
     CurrencyTimes: Eleven,
     /// A request that could mean two things is refused, whatever the shop's `strict_stock` is.
     NoGuesses: Twelve,
+    /// A webhook that has custom headers gets another receiver only if the change also sets the headers.
+    HeadersStayWithReceiver: Twelve,
     /// The client-chosen keys of writes that have moved stock or money are stored for ever.
     PermanentKeys: Twelve,
     /// The index of orders lists every channel order that has an unmatched amount.

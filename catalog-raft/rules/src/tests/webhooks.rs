@@ -3,8 +3,8 @@
 use catalog_model::{
     CommandId,
     v2::{
-        Action, ChangeCursor, Cursor, Health, Outcome, PausedBy, Position, SECRET_OVERLAP_MS, Secret, Webhook,
-        WebhookChange, WebhookProgress,
+        Action, ChangeCursor, Cursor, Health, Outcome, PausedBy, Position, SECRET_OVERLAP_MS, Secret, SecretHeaders,
+        Webhook, WebhookChange, WebhookFault, WebhookProgress, WebhookRefusal,
     },
 };
 
@@ -58,6 +58,39 @@ fn a_late_report_undoes_neither_progress_nor_a_request() {
     shop.ok(change(Some(id), |change| change.remove = true));
     assert!(matches!(shop.act(report(&now, at(4), false)), Outcome::WebhookRefused(_)));
     assert_eq!(shop.replica.catalogue.webhooks().count(), 0);
+}
+
+#[test]
+fn headers_reach_another_receiver_only_if_they_are_given_again() {
+    let mut shop = Shop::new(&[1]);
+    let id = shop.ok(subscribe("*", at(1)));
+    let secret = || SecretHeaders(vec![("authorization".into(), "Bearer s".into())]);
+    let send_to = |url: &str, headers: Option<SecretHeaders>| {
+        change(Some(id), |change| {
+            change.url = Some(url.into());
+            change.headers = headers;
+        })
+    };
+    let refused = Outcome::WebhookRefused(WebhookRefusal::new(WebhookFault::HeadersNeeded));
+    shop.ok(send_to("https://a.example/", Some(secret())));
+    shop.ok(send_to("https://A.example/v2?shop=1", None));
+    let before = stored(&shop, id);
+    assert_eq!(before.headers, secret());
+    for url in ["https://b.example/", "http://a.example/", "https://a.example:8443/", "https://a.example.org/"] {
+        assert_eq!(shop.act(send_to(url, None)), refused, "{url}");
+    }
+    assert_eq!(stored(&shop, id), before);
+
+    // A URL parser skips the third slash, so these are two hosts.
+    shop.ok(send_to("https:///a.example/", Some(secret())));
+    assert_eq!(shop.act(send_to("https:///b.example/", None)), refused);
+
+    shop.ok(send_to("https://b.example/", Some(SecretHeaders::default())));
+    shop.ok(send_to("https://c.example/", None));
+
+    shop.set_level(Level::Eleven);
+    shop.ok(send_to("https://a.example/", Some(secret())));
+    shop.ok(send_to("https://b.example/", None));
 }
 
 #[test]
