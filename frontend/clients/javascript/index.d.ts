@@ -6,7 +6,10 @@ export * from "./refusals.js";
 export type { T as Types };
 
 export interface StoreOptions {
+  /** With a token, each URL must be `https://` or on this machine. */
   token?: string | null;
+  /** Lets the token cross a network unencrypted, to an `http://` URL of another machine. */
+  allowHttp?: boolean;
   /** The timeout for a whole call, including its retries, in seconds. The default is 20. */
   timeout?: number;
   /** The timeout for one attempt of a call, in seconds. The default is 6. */
@@ -44,6 +47,11 @@ export type ItemId = number | string;
 /** `key` is the idempotency key. If it is omitted, the library generates a key for this call. */
 type Key = { key?: string } & CallOptions;
 type NeedsKey = { key: string } & CallOptions;
+/**
+ * After a restore, the store is closed: a new order, hold, purchase of a hold or shipment throws `StoreClosed`, and its
+ * key stays unused. `lost: true` lets such a write pass. Pass it only to enter again what the restore has lost.
+ */
+type Lost = { lost?: boolean };
 type Read = { read?: "linearizable"; min_revision?: number | null } & CallOptions;
 /** The options for a stream. Aborting `signal` ends the loop that reads the stream. */
 type Abortable = { signal?: AbortSignal; timeout?: number };
@@ -139,12 +147,12 @@ export class Store {
      * this key was cancelled. With `shipped`, throws `LocationUnclear` if the units could have left several shelves:
      * pass `locations`.
      */
-    create(lines: T.NewLine[], options: T.OrderOptions & NeedsKey & { ahead?: boolean }): Promise<T.Order>;
+    create(lines: T.NewLine[], options: T.OrderOptions & NeedsKey & Lost & { ahead?: boolean }): Promise<T.Order>;
     /**
      * Places several independent orders. For each order, the result has the order or the error that `create` would have
      * produced.
      */
-    batch(orders: T.OrderBatchEntry[], options: NeedsKey): Promise<Array<T.Order | StoreError>>;
+    batch(orders: T.OrderBatchEntry[], options: NeedsKey & Lost): Promise<Array<T.Order | StoreError>>;
     get(id: string, options?: Read): Promise<T.Order>;
     list(filters?: T.OrderFilter & CallOptions): List<T.Order>;
     page(filters?: T.OrderFilter & CallOptions): Promise<Page<T.Order>>;
@@ -168,7 +176,7 @@ export class Store {
     /** Records an `amount` that was paid back without goods, for one `line` or the whole order. */
     refund(id: string, options: T.NewRefund & NeedsKey): Promise<T.Order>;
     /** Records a shipment of `lines`, or by default of all units that have not been shipped yet. */
-    ship(id: string, options?: T.NewShipment & Key): Promise<T.Order>;
+    ship(id: string, options?: T.NewShipment & Key & Lost): Promise<T.Order>;
     /** Returns the order's shipments, oldest first, including cancelled shipments. */
     shipments(id: string, options?: Read): Promise<T.Shipment[]>;
     /** Changes a shipment's reference (tracking number). null removes the reference. */
@@ -201,12 +209,12 @@ export class Store {
      * Reserves all lines or none, at most once per idempotency `key`. A repeated call returns the existing hold with
      * its current `state`.
      */
-    create(lines: T.NewLine[], options: T.HoldOptions & NeedsKey): Promise<T.Hold>;
+    create(lines: T.NewLine[], options: T.HoldOptions & NeedsKey & Lost): Promise<T.Hold>;
     /**
      * Turns a hold into an order. Safe to repeat. Throws `Cancelled` if the order has since been cancelled. With
      * `shipped`, throws `LocationUnclear` if the units could have left several shelves: pass `locations`.
      */
-    buy(id: string, options?: { ahead?: boolean; shipped?: boolean; locations?: string[] } & CallOptions): Promise<T.Order>;
+    buy(id: string, options?: { ahead?: boolean; shipped?: boolean; locations?: string[] } & Lost & CallOptions): Promise<T.Order>;
     extend(id: string, options: { seconds: number } & Key): Promise<T.Hold>;
     /** Releases a hold, which frees its units. Safe to repeat. */
     release(id: string, options?: CallOptions): Promise<void>;
@@ -245,6 +253,11 @@ export class Store {
      * `keep_prices: true`.
      */
     update(change: T.ShopChange & Key): Promise<T.Shop>;
+    /**
+     * Lets a store that is closed after a restore sell again. Enter what was lost first, or units are sold twice. It
+     * changes nothing in an open store.
+     */
+    reopen(options?: Key): Promise<T.Shop>;
     /** Counts the orders that this `erase_after_days` would erase now. It changes nothing. */
     previewErasure(days: number, options?: CallOptions): Promise<T.ErasurePreview>;
     /** Returns the progress of the automatic erasure of personal data from old orders. */

@@ -1,5 +1,6 @@
 // The client library for catalog-store. The API is documented in index.d.ts.
 
+import { refuseCleartext } from "./cleartext.js";
 import { resources } from "./resources.js";
 import { FrontEnds } from "./retries.js";
 import { fetchWith, Transport } from "./transport.js";
@@ -14,9 +15,12 @@ export const VERSION = "1.5.0";
 export class Store {
   /** @param {string | string[]} urls @param {import("./index.js").StoreOptions} [options] */
   constructor(urls, options = {}) {
-    const { token, fetch, timeout = 20, attemptTimeout = 6, hedgeAfter = 0.25, ...unknown } = options;
-    for (const name in unknown) throw new TypeError(`there is no option ${name}: known are token, fetch, timeout, attemptTimeout and hedgeAfter`);
-    const http = new Transport(new FrontEnds(urls, hedgeAfter), fetchWith(token, fetch), { timeout, attemptTimeout });
+    const { token, allowHttp, fetch, timeout = 20, attemptTimeout = 6, hedgeAfter = 0.25, ...unknown } = options;
+    for (const name in unknown) throw new TypeError(`there is no option ${name}: known are token, allowHttp, fetch, timeout, attemptTimeout and hedgeAfter`);
+    const frontEnds = new FrontEnds(urls, hedgeAfter);
+    // Only true permits it, because the text "false" from an environment variable is truthy.
+    if (token && allowHttp !== true) refuseCleartext(frontEnds.urls);
+    const http = new Transport(frontEnds, fetchWith(token, fetch), { timeout, attemptTimeout });
     Object.assign(this, withCallOptions(http));
 
     /** @type {import("./index.js").Store["request"]} */

@@ -82,12 +82,12 @@ export function resources(http) {
   /** @type {Declared["orders"]} */
   const orders = {
     async create(lines, options) {
-      const { key, ahead, ...order } = keyed(options);
-      return placed(await http.write("POST", `/orders${queryString({ ahead })}`, members({ ...order, lines }), key));
+      const { key, ahead, lost, ...order } = keyed(options);
+      return placed(await http.write("POST", `/orders${queryString({ ahead, lost })}`, members({ ...order, lines }), key));
     },
     async batch(orders, options) {
-      const { key, ...rest } = keyed(options);
-      return (await http.write("POST", "/orders:batch", checked({ ...rest, orders }), key)).orders.map(batchOutcome);
+      const { key, lost, ...rest } = keyed(options);
+      return (await http.write("POST", `/orders:batch${queryString({ lost })}`, checked({ ...rest, orders }), key)).orders.map(batchOutcome);
     },
     get: async (id, query = {}) => http.read(`/orders/${segment(id)}`, query),
     list: (filters = {}) => list("/orders", "orders", filters),
@@ -102,8 +102,8 @@ export function resources(http) {
       return http.write("POST", `/orders/${segment(id)}/refunds`, members(rest), key);
     },
     async ship(id, options = {}) {
-      const { key, ...rest } = named(options);
-      return http.write("POST", `/orders/${segment(id)}/shipments`, members(rest), key);
+      const { key, lost, ...rest } = named(options);
+      return http.write("POST", `/orders/${segment(id)}/shipments${queryString({ lost })}`, members(rest), key);
     },
     shipments: async (id, query = {}) => (await http.read(`/orders/${segment(id)}/shipments`, query)).shipments,
     updateShipment: async (id, shipment, { key, ...change }) => http.write("PATCH", shipmentPath(id, shipment), change, key),
@@ -122,8 +122,8 @@ export function resources(http) {
   /** @type {Declared["holds"]} */
   const holds = {
     async create(lines, options) {
-      const { key, ...hold } = keyed(options);
-      return http.write("POST", "/holds", members({ ...hold, lines }), key);
+      const { key, lost, ...hold } = keyed(options);
+      return http.write("POST", `/holds${queryString({ lost })}`, members({ ...hold, lines }), key);
     },
     async buy(id, options = {}) {
       const { shipped, locations, ...query } = /** @type {typeof options} */ (checked(options));
@@ -174,6 +174,7 @@ export function resources(http) {
   const shop = {
     get: () => http.read("/shop", {}),
     update: ({ key, ...change }) => http.write("PATCH", "/shop", change, key),
+    reopen: ({ key } = {}) => http.write("PATCH", "/shop", { closed: false }, key),
     async previewErasure(days) {
       let last;
       for await (const count of http.pages(`/retention/${segment(String(days))}/preview`, {})) last = count;
@@ -233,7 +234,7 @@ function placed(order) {
 
 /** @param {{status: number, idempotency_key: string, order: Order, problem: import("./types.js").Problem}} entry */
 function batchOutcome({ status, idempotency_key, order, problem }) {
-  if (status === 429 || status >= 500) return new OutcomeUnknown(problem.detail, idempotency_key);
+  if (status === 429 || (status >= 500 && problem.type !== "/problems/store-closed")) return new OutcomeUnknown(problem.detail, idempotency_key);
   if (status >= 300) return refusalOf(problem);
   return order.state === "cancelled" ? cancelled(order) : order;
 }

@@ -197,7 +197,9 @@ export class Attempts {
     const wait = status === 429 ? Number(retryAfter ?? 1) : undefined;
     if (!String(body?.type).startsWith("/problems/")) return this.failed(attempt, `status ${status} with a body that is not the store's`, false, wait);
     const refusal = Object.assign(refusalOf(body), this.trace);
-    if (status === 408 || status === 429 || status >= 500) return this.failed(attempt, refusal.message, status < 500 || refusal.code === "unavailable", wait);
+    // A closed store says the same at every front end, until a person reopens it.
+    const isTransient = status === 408 || status === 429 || (status >= 500 && refusal.code !== "store-closed");
+    if (isTransient) return this.failed(attempt, refusal.message, status < 500 || refusal.code === "unavailable", wait);
     if (!this.key || this.bindsAllAttempts(status, refusal.code)) throw this.won(attempt, refusal);
     this.running = this.running.filter((other) => other !== attempt);
     this.refusal = refusal;

@@ -66,7 +66,7 @@ def placed(members: Mapping[str, Any]) -> Order:
 
 
 def batch_outcome(entry: Mapping[str, Any]) -> Order | StoreError:
-    if entry["status"] == 429 or entry["status"] >= 500:
+    if entry["status"] == 429 or (entry["status"] >= 500 and entry["problem"]["type"] != "/problems/store-closed"):
         return OutcomeUnknown(entry["problem"]["detail"], entry["idempotency_key"])
     try:
         return placed(entry["order"]) if entry["status"] < 300 else Refused.of(entry["problem"])

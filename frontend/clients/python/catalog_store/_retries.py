@@ -202,7 +202,8 @@ class Attempts:
             return None
         refusal = Refused.of(body)
         refusal.request_id, refusal.headers = self.request_id, self._headers
-        if status in (408, 429) or status >= 500:
+        # A closed store says the same at every front end, until a person reopens it.
+        if status in (408, 429) or (status >= 500 and refusal.code != "store-closed"):
             self.failed(attempt, str(refusal), did_nothing=status < 500 or refusal.code == "unavailable", wait=wait)
             return None
         if self._key is None or self._binds_all_attempts(status, refusal.code):

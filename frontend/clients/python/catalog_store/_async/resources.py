@@ -5,6 +5,9 @@ that created it.
 
 The store refuses a request that could mean two things, and each method says which argument answers that. A refusal is
 remembered under its key, so send the answer with a new `key`. If your program cannot know the answer, ask a person.
+
+After a restore, the store is closed: a new order, hold, purchase of a hold or shipment raises `StoreClosed`, and its
+key stays unused. `lost=True` lets such a write pass. Pass it only to enter again what the restore has lost.
 """
 
 from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
@@ -182,6 +185,7 @@ class Orders(Resource):
         *,
         key: Key,
         ahead: bool | None = None,
+        lost: bool | None = None,
         **options: Unpack[params.OrderOptions],
     ) -> types.Order:
         """Places an order for all lines or none, at most once per idempotency `key`.
@@ -189,15 +193,18 @@ class Orders(Resource):
         Raises `Cancelled` if the order with this key was cancelled. With `shipped`, raises `LocationUnclear` if the
         units could have left several shelves: pass `locations`.
         """
-        path = "/orders" + query_string({"ahead": ahead})
+        path = "/orders" + query_string({"ahead": ahead, "lost": lost})
         return placed(await self._http.write("POST", path, members(options, lines=lines), checked_key(key)))
 
-    async def batch(self, orders: Sequence[params.OrderBatchEntry], *, key: Key) -> Sequence[types.Order | StoreError]:
+    async def batch(
+        self, orders: Sequence[params.OrderBatchEntry], *, key: Key, lost: bool | None = None
+    ) -> Sequence[types.Order | StoreError]:
         """Places several independent orders.
 
         For each order, the result has the order or the error that `create` would have produced.
         """
-        response = await self._http.write("POST", "/orders:batch", checked({"orders": orders}), checked_key(key))
+        path = "/orders:batch" + query_string({"lost": lost})
+        response = await self._http.write("POST", path, checked({"orders": orders}), checked_key(key))
         return [batch_outcome(entry) for entry in response["orders"]]
 
     async def get(self, id: Key, **recency: Unpack[Recency]) -> types.Order:
@@ -239,9 +246,12 @@ class Orders(Resource):
         path = f"/orders/{segment(id)}/refunds"
         return types.Order(await self._http.write("POST", path, members(options), checked_key(key)))
 
-    async def ship(self, id: Key, *, key: Key | None = None, **options: Unpack[params.NewShipment]) -> types.Order:
+    async def ship(
+        self, id: Key, *, key: Key | None = None, lost: bool | None = None, **options: Unpack[params.NewShipment]
+    ) -> types.Order:
         """Records a shipment of `lines`, or by default of all units that have not been shipped yet."""
-        return types.Order(await self._http.write("POST", f"/orders/{segment(id)}/shipments", members(options), key))
+        path = f"/orders/{segment(id)}/shipments" + query_string({"lost": lost})
+        return types.Order(await self._http.write("POST", path, members(options), key))
 
     async def shipments(self, id: Key, **recency: Unpack[Recency]) -> Sequence[types.Shipment]:
         """Returns the order's shipments, oldest first, including cancelled shipments."""
@@ -301,22 +311,34 @@ class Channels(Resource):
 
 class Holds(Resource):
     async def create(
-        self, lines: Sequence[params.NewLine], *, key: Key, **options: Unpack[params.HoldOptions]
+        self,
+        lines: Sequence[params.NewLine],
+        *,
+        key: Key,
+        lost: bool | None = None,
+        **options: Unpack[params.HoldOptions],
     ) -> types.Hold:
         """Reserves all lines or none, at most once per idempotency `key`.
 
         A repeated call returns the existing hold with its current `state`.
         """
-        return types.Hold(await self._http.write("POST", "/holds", members(options, lines=lines), checked_key(key)))
+        path = "/holds" + query_string({"lost": lost})
+        return types.Hold(await self._http.write("POST", path, members(options, lines=lines), checked_key(key)))
 
     async def buy(
-        self, id: Key, *, ahead: bool | None = None, shipped: bool | None = None, **shelves: Unpack[Shelves]
+        self,
+        id: Key,
+        *,
+        ahead: bool | None = None,
+        lost: bool | None = None,
+        shipped: bool | None = None,
+        **shelves: Unpack[Shelves],
     ) -> types.Order:
         """Turns a hold into an order. Safe to repeat, and raises `Cancelled` if the order has since been cancelled.
 
         With `shipped`, raises `LocationUnclear` if the units could have left several shelves: pass `locations`.
         """
-        path = f"/holds/{segment(id)}/order" + query_string({"ahead": ahead})
+        path = f"/holds/{segment(id)}/order" + query_string({"ahead": ahead, "lost": lost})
         body = members(shelves, shipped=shipped or None)
         return placed(await self._http.write("POST", path, body or None, id=id))
 
@@ -413,6 +435,13 @@ class Shop(Resource):
         Changing or removing the currency converts no price, and raises `CurrencyUnclear` without `keep_prices=True`.
         """
         return types.Shop(await self._http.write("PATCH", "/shop", change, key))
+
+    async def reopen(self, *, key: Key | None = None) -> types.Shop:
+        """Lets a store that is closed after a restore sell again. Enter what was lost first, or units are sold twice.
+
+        It changes nothing in an open store.
+        """
+        return types.Shop(await self._http.write("PATCH", "/shop", {"closed": False}, key))
 
     async def preview_erasure(self, days: int) -> types.ErasurePreview:
         """Counts the orders that `erase_after_days=days` would erase now. It changes nothing."""

@@ -10,6 +10,7 @@ from typing import Any
 import httpx
 from typing_extensions import Self
 
+from .._cleartext import refuse_cleartext
 from .._retries import FrontEnds
 from .._wire import Key
 from . import resources
@@ -26,6 +27,9 @@ class Store:
     limits each attempt, in seconds. After `hedge_after` seconds without a response, a call also sends the request to
     the next front end; `math.inf` disables these parallel requests. If you pass an `http_client`, the library uses it
     unchanged and never closes it.
+
+    With a `token`, a URL must be `https://` or on this machine. `allow_http=True` lets the token cross a network
+    unencrypted.
     """
 
     def __init__(
@@ -34,13 +38,18 @@ class Store:
         *,
         token: str | None = None,
         ca: str | os.PathLike[str] | None = None,
+        allow_http: bool = False,
         timeout: float = 20,
         attempt_timeout: float = 6,
         hedge_after: float = 0.25,
         http_client: httpx.Client | None = None,
     ) -> None:
         front_ends = FrontEnds(urls, hedge_after)
-        self._use(Transport(front_ends, Connections(token, ca, http_client), timeout, attempt_timeout))
+        connections = Connections(token, ca, http_client)
+        # Only True permits it, because the text "false" from an environment variable is truthy.
+        if token and allow_http is not True:
+            refuse_cleartext(front_ends.urls, uses_proxy_variables=http_client is not None and http_client.trust_env)
+        self._use(Transport(front_ends, connections, timeout, attempt_timeout))
 
     def with_timeout(self, seconds: float) -> Self:
         """Returns a copy of this client with a different `timeout`. Both clients share their connections."""
