@@ -4,11 +4,15 @@ import json
 import os
 import sqlite3
 import sys
-from urllib.request import Request, urlopen
+from urllib.parse import urlsplit
+from urllib.request import ProxyHandler, Request, build_opener
 
 store, db = sys.argv[1], sqlite3.connect(sys.argv[2])
 token = os.environ.get("CATALOG_STORE_TOKEN")
-headers = {"Authorization": f"Bearer {token}"} if token else {}
+is_private = store.startswith("https://") or urlsplit(store).hostname in ("localhost", "127.0.0.1", "::1")
+if token and not is_private and os.environ.get("CATALOG_STORE_ALLOW_HTTP") != "1":
+    sys.exit("the token would be sent unencrypted: use https://, or set CATALOG_STORE_ALLOW_HTTP=1")
+opener = build_opener(ProxyHandler(None if store.startswith("https://") else {}))  # A proxy could read plain HTTP.
 db.execute("CREATE TABLE IF NOT EXISTS movements (cursor, time, kind, item, change)")
 db.execute("CREATE TABLE IF NOT EXISTS position AS SELECT NULL AS cursor")
 more = True
@@ -16,8 +20,10 @@ while more:
     with db:  # One transaction: the rows and the cursor are saved together, or not at all.
         db.execute("BEGIN IMMEDIATE")
         (cursor,) = db.execute("SELECT cursor FROM position").fetchone()
-        url = f"{store}/v1/journal?limit=1000" + (f"&after={cursor}" if cursor else "")
-        page = json.load(urlopen(Request(url, headers=headers), timeout=30))
+        request = Request(f"{store}/v1/journal?limit=1000" + (f"&after={cursor}" if cursor else ""))
+        if token:
+            request.add_unredirected_header("Authorization", f"Bearer {token}")
+        page = json.load(opener.open(request, timeout=30))
         for entry in page["entries"]:
             for line in entry["lines"]:
                 row = entry["cursor"], entry["time"], entry["kind"], line["item_number"], line["on_hand_change"]

@@ -6,6 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"net"
+	"net/http"
+	"net/url"
 	"os"
 
 	"shop/store"
@@ -20,10 +23,22 @@ func check(err error) {
 	}
 }
 
+// isPrivate reports whether requests to the address are encrypted, or stay on this machine.
+func isPrivate(address string) bool {
+	parsed, err := url.Parse(address)
+	check(err)
+	return parsed.Scheme == "https" || parsed.Hostname() == "localhost" || net.ParseIP(parsed.Hostname()).IsLoopback()
+}
+
 func main() {
 	config := store.NewConfiguration()
 	config.Servers = store.ServerConfigurations{{URL: os.Getenv("STORE")}}
+	// A redirect could lead the token to plain HTTP.
+	config.HTTPClient = &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	if token := os.Getenv("CATALOG_STORE_TOKEN"); token != "" {
+		if !isPrivate(os.Getenv("STORE")) && os.Getenv("CATALOG_STORE_ALLOW_HTTP") != "1" {
+			log.Fatal("the token would be sent unencrypted: use https://, or set CATALOG_STORE_ALLOW_HTTP=1")
+		}
 		config.AddDefaultHeader("Authorization", "Bearer "+token)
 	}
 	client := store.NewAPIClient(config)

@@ -17,6 +17,9 @@ async fn the_consumer_copies_each_entry_once_although_it_crashes() {
     let cluster = TestCluster::start("consumer", Options::single()).await;
     let (shell, client) = (Shell::new(""), Client::new());
     let consume = format!("python3 '{}' {} copy.db 2>&1", file(CONSUMER).display(), cluster.front());
+    // This address leads to the same front end, but is not a loopback address.
+    let in_clear = format!("CATALOG_STORE_TOKEN=secret {}", consume.replace("127.0.0.1", "0.0.0.0"));
+    assert!(shell.run(&in_clear).await.contains("the token would be sent unencrypted"));
     let sql = async |statement: &str| shell.run(&format!("python3 -c \"{SQL}\" \"{statement}\"")).await;
     let rows_and_stock = async || sql("SELECT count(*), sum(change) FROM movements WHERE item = 4").await;
     assert_eq!(shell.run(&consume).await, "");
