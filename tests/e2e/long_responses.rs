@@ -22,6 +22,18 @@ async fn rows_of_two_pages(shop: &Shop<'_>, path: &str, after: &str, list: &str)
     [first, second].iter().map(|page| page[list].as_array().expect("a list").len()).sum()
 }
 
+/// Follows the list of holds to its end. Its first page must end before its limit.
+async fn count_holds(shop: &Shop<'_>) -> usize {
+    let mut page = shop.get("/v1/holds?limit=1000").await.expect(200).json();
+    assert!(page["next"].is_string(), "a second page");
+    let mut count = 0;
+    loop {
+        count += page["holds"].as_array().expect("a list").len();
+        let Some(next) = page["next"].as_str() else { return count };
+        page = shop.get(&format!("/v1/holds?limit=1000&after={next}")).await.expect(200).json();
+    }
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn batches_and_pages_of_the_largest_kits_arrive_completely() {
     let cluster = TestCluster::start("long-responses", Options::single().set("deadline_ms", 19_000)).await;
@@ -61,5 +73,20 @@ async fn batches_and_pages_of_the_largest_kits_arrive_completely() {
     let lines = (0..KITS).step_by(100).map(|n| json!({"item_number": FIRST_KIT + n, "quantity": 1}));
     let hold = json!({"lines": Value::from_iter(lines)});
     join_all((0..55).map(async |_| shop.post("/v1/holds", hold.clone()).await.expect(201))).await;
-    assert_eq!(rows_of_two_pages(&shop, "/v1/holds", "", "holds").await, 55);
+    assert_eq!(count_holds(&shop).await, 55);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn plain_holds_with_the_longest_titles_come_in_short_pages() {
+    let cluster = TestCluster::start("long-holds", Options::single().set("deadline_ms", 19_000)).await;
+    let shop = Shop::new(&cluster);
+    let stocked = |number| {
+        let mut item = item(number);
+        item["quantity"] = json!(1000);
+        item
+    };
+    shop.post("/v1/items:batch", json!({"items": Value::from_iter((100..200).map(stocked))})).await.expect(200);
+    let hold = json!({"lines": Value::from_iter((100..200).map(|n| json!({"item_number": n, "quantity": 1})))});
+    join_all((0..50).map(async |_| shop.post("/v1/holds", hold.clone()).await.expect(201))).await;
+    assert_eq!(count_holds(&shop).await, 50);
 }

@@ -70,16 +70,10 @@ pub fn cut(response: &mut Response) -> Option<Response> {
     }
 }
 
-/// Truncates a page of holds, changed items or journal entries to fit into one frame, and adjusts its cursor. Pages of
-/// orders need no truncation, because their scan is limited in bytes.
+/// Truncates a page of changed items or journal entries to fit into one frame, and adjusts its cursor. Pages of
+/// orders and of holds need no truncation, because the rules limit their bytes.
 fn shorten_page(data: &mut Data) {
     match data {
-        Data::Holds { holds, more, resume } => {
-            let Some(at) = first_beyond_frame(holds, |hold| hold.basket().is_some()) else { return };
-            holds.truncate(at);
-            *more = true;
-            *resume = None;
-        }
         Data::Changes(Some(page)) => {
             let beyond = first_beyond_frame(&page.items, |changed| changed.details.as_ref().is_some_and(is_kit));
             let Some(at) = beyond else { return };

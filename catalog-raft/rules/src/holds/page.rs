@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use catalog_model::{
     Buyer, OrderLine,
+    encoding::encode,
     protocol::CHUNK,
     v2::{Data, HoldFilter, HoldQuery, HoldState, Terms},
 };
@@ -12,6 +13,8 @@ use crate::{catalogue::Catalogue, units::Units};
 
 /// The maximum number of ids scanned for one page, because the scan blocks `apply`. An index would slow every checkout.
 pub(crate) const MAX_SCAN: usize = 5_000;
+/// A page ends once its holds take this many bytes, so that it fits into a network frame however large they are.
+const PAGE_BYTES: usize = 4 << 20;
 
 impl Catalogue {
     /// A page of the holds or waiting-list entries that match `query`, in order of id.
@@ -40,7 +43,15 @@ impl Catalogue {
 
         let found = seen.iter().take(scan).filter(|(_, matches)| *matches);
         let mut found = found.filter_map(|(id, _)| self.selling.hold_or_place(*id)?.ok());
-        let holds = found.by_ref().take(limit).collect();
+        let mut holds = Vec::new();
+        let mut bytes = 0;
+        while holds.len() < limit
+            && bytes < PAGE_BYTES
+            && let Some(hold) = found.next()
+        {
+            bytes += encode(&hold).len();
+            holds.push(hold);
+        }
         let is_full = found.next().is_some();
         let resume = (!is_full && seen.len() > scan).then(|| seen[scan - 1].0);
         Data::Holds { holds, more: is_full || resume.is_some(), resume }
