@@ -204,6 +204,8 @@ impl MetricsPage {
 
     fn state(&self, page: &mut Exposition<'_>) {
         let (items, orders, remembered, idempotency_keys) = self.state.sizes();
+        let help = "Whether the store is closed after a restore, and waits to be reopened.";
+        page.gauge("catalog_store_closed", help, u64::from(self.state.is_closed()));
         page.gauge("catalog_items", "Items in the catalogue.", items);
         page.gauge("catalog_orders", "Orders in the ledger.", orders);
         let help = "Commands whose result is kept to detect retries.";

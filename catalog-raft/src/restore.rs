@@ -17,7 +17,6 @@ use anyhow::{Context, bail, ensure};
 use axum::http::Uri;
 use catalog_model::v2::Webhook;
 use catalog_net::Transport;
-use catalog_rules::Level;
 use cluster_config::{CatalogNode, Layout};
 use rustix::{
     fs::{FlockOperation, flock},
@@ -26,7 +25,7 @@ use rustix::{
 use server_kit::{
     output::note,
     security::{audit::Line, transport::catalog_client},
-    text::{first_of, grouped},
+    text::grouped,
 };
 use snapshot_file::Checked;
 use tempfile::NamedTempFile;
@@ -34,10 +33,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::{
     disk::{self, Db, sync_dir},
-    group::{
-        clocks::now_ms,
-        founding::{self, Others},
-    },
+    group::founding::{self, Others},
     log::{
         LogStore,
         mark::{Mark, MarkFile},
@@ -89,7 +85,7 @@ pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &P
     note(format_args!("copying {shown}"));
     let draft = copy(&mut source, &data).with_context(|| format!("{shown} cannot be copied to {}", data.display()))?;
     note(format_args!("checking {} MB", grouped(draft.as_file().metadata()?.len().div_ceil(1_000_000))));
-    let Checked { contents, sales, webhooks, removed_tokens, erase_after_days } =
+    let Checked { contents, webhooks, removed_tokens, erase_after_days } =
         match snapshot_file::check_for_restore(draft.as_file()) {
             Ok(checked) => checked,
             Err(error) if error.kind() == io::ErrorKind::InvalidData => bail!("{shown} {error}: take another backup"),
@@ -108,14 +104,10 @@ pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &P
     if !layout.catalogs.iter().any(|node| contents.replicas.values().any(|address| *address == node.peer)) {
         note("none of these addresses is in the layout: make sure that this is the right cluster's backup");
     }
-    let paused = Vec::from_iter(sales.to_pause(now_ms()));
-    if !paused.is_empty() {
-        note(format_args!(
-            "the sales of these items will be paused, because the backup lacks later draws and purchases: {}. Enter the \
-             orders that were paid since with catalogctl buy --ahead, then resume each with catalogctl change ITEM --on-sale yes",
-            first_of(&paused)
-        ));
-    }
+    note(
+        "the store will start closed, because the backup lacks later sales. Enter those again, and then run catalogctl \
+         reopen, which shows the whole checklist",
+    );
     list_subscriptions(&webhooks);
     if let Some(days) = erase_after_days {
         note(format_args!(
@@ -235,7 +227,8 @@ pub async fn begin(
     // Opening the log store also creates the mark file of an empty log.
     if LogStore::open(db.clone(), 0)?.is_empty() {
         let identity = Arc::new(Identity::new(layout, node, db.incarnation(), 0, transport.clone()));
-        let (members, level) = wait_for_others(&identity, layout).await?;
+        let members = wait_for_others(&identity, layout).await?;
+        let level = newest_level();
         let db = db.clone();
         let backup = backup.clone();
         let founder = node.id;
@@ -272,7 +265,7 @@ async fn with_old_data(identity: &Arc<Identity>, layout: &Layout) -> Vec<String>
     names
 }
 
-async fn wait_for_others(identity: &Arc<Identity>, layout: &Layout) -> anyhow::Result<(Membership, Level)> {
+async fn wait_for_others(identity: &Arc<Identity>, layout: &Layout) -> anyhow::Result<Membership> {
     let mut rounds = 0;
     loop {
         let others = founding::ask_all(identity, layout).await.ok().filter(|others| others.grouped.is_empty());
@@ -287,11 +280,9 @@ async fn wait_for_others(identity: &Arc<Identity>, layout: &Layout) -> anyhow::R
             sleep(PAUSE).await;
             continue;
         };
-        if missing.is_empty()
-            && let Some(level) = common_level(identity, layout).await
-        {
+        if missing.is_empty() && have_our_level(identity, layout).await? {
             let voters = members.keys().copied().collect();
-            return Ok((Membership::new(vec![voters], members)?, level));
+            return Ok(Membership::new(vec![voters], members)?);
         }
         if rounds % ROUNDS_PER_LOG_LINE == 0 {
             tracing::info!("waiting for the other replicas, to restore a backup: {}", missing.join(", "));
@@ -301,12 +292,18 @@ async fn wait_for_others(identity: &Arc<Identity>, layout: &Layout) -> anyhow::R
     }
 }
 
-/// The highest feature level that all replicas support. `None` if a replica does not respond.
-async fn common_level(identity: &Identity, layout: &Layout) -> Option<Level> {
+/// Whether all other replicas have confirmed this replica's feature level. Fails for a replica of an older release,
+/// because the restored store would have that release's level, and might sell at once.
+async fn have_our_level(identity: &Identity, layout: &Layout) -> anyhow::Result<bool> {
     let peers = catalog_client(layout, &identity.name, &identity.transport);
-    let mut level = newest_level() as u8;
     for node in layout.catalogs.iter().filter(|node| node.id != identity.id) {
-        level = level.min(peers.newest_level_of(node.id, Instant::now() + TIMEOUT).await?);
+        let Some(level) = peers.newest_level_of(node.id, Instant::now() + TIMEOUT).await else { return Ok(false) };
+        ensure!(
+            level >= newest_level() as u8,
+            "a backup is to be restored, but {} runs an older release: install this version on all replicas, and start \
+             them again",
+            node.name
+        );
     }
-    Level::of(level)
+    Ok(true)
 }

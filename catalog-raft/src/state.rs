@@ -243,6 +243,11 @@ impl State {
         commands.iter().map(|command| catalog.work_of(&command.action)).collect()
     }
 
+    /// Whether the store was restored and has not been reopened yet.
+    pub fn is_closed(&self) -> bool {
+        self.read_lock().meta().is_closed
+    }
+
     pub fn has_backlog(&self) -> bool {
         self.read_lock().has_backlog()
     }

@@ -55,6 +55,7 @@ async fn the_last_backup_before_a_new_store_or_a_restore_is_never_removed() {
     let (is_staged, said) = cluster.restore(cluster.data("one.backup.earlier-1").to_str().unwrap()).await;
     assert!(is_staged, "{said}");
     cluster.start_all().await.unwrap();
+    cluster.reopen().await;
     for _ in 0..2 {
         buy(&cluster, 1).await;
         sh(&cluster, "catalogctl backup hourly --keep 1", 0, "it is the last backup from before").await;

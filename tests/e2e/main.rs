@@ -5,6 +5,7 @@
 mod backup;
 mod caching;
 mod channels;
+mod closed;
 mod crash;
 mod csrf;
 mod dev_store;

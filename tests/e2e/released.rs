@@ -49,6 +49,7 @@ async fn the_orders_items_and_keys_of_45ca76a_are_sold_from_again() {
     assert!(succeeded && said.contains("657 orders, up to revision 689"), "{said}");
     assert!(cluster.restore(&file).await.0);
     cluster.start_all().await.expect("it serves");
+    cluster.reopen().await;
 
     let shop = Shop::new(&cluster);
     previous::assert_recorded_responses(&cluster, previous::PREVIEW_1, NEWEST).await;

@@ -120,6 +120,7 @@ async fn a_restore_keeps_the_journal_of_the_backup_and_refuses_later_cursors() {
         let (restored, output) = cluster.restore(backup).await;
         assert!(restored, "{output}");
         cluster.start_all().await.expect("it serves");
+        cluster.reopen().await;
     };
     let adjust = async || {
         shop.patch("/v1/items/1", json!({"add_quantity": 1})).await.expect(200);

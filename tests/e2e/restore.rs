@@ -89,6 +89,7 @@ async fn each_restore_from_a_pipe_has_the_orders_its_own_revisions_and_an_audit_
         assert_eq!(shop.ledger("frontend-1").await, ledger);
         let revision = cluster.status("catalog-1").await.applied;
         assert!((seen + 1..1 << 53).contains(&revision), "{revision} after {seen}");
+        cluster.reopen().await;
         buy(cluster, 5).await;
         eventually("a watcher is told to start anew", || async {
             let status = shop.get(&format!("/v1/watch?after={seen}")).await.status;
@@ -129,7 +130,7 @@ async fn a_restore_names_the_replica_whose_old_folder_was_forgotten() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_restored_group_starts_at_the_level_that_all_replicas_know() {
+async fn a_restore_refuses_a_replica_that_would_not_keep_the_store_closed() {
     let older = |cluster: &TestCluster| {
         let level = ("CATALOG_TEST_NEWEST_LEVEL".into(), "11".into());
         cluster.override_start("catalog-3", |start| start.environment.push(level));
@@ -139,7 +140,14 @@ async fn a_restored_group_starts_at_the_level_that_all_replicas_know() {
     cluster.backup(&cluster.data("b"), "catalog-2").await;
     cluster.kill_at_once(&cluster.catalogs());
     sh(cluster, "rm -r catalog-[123]; catalog-raft -i 1 --restore b", 0, "staged").await;
+    cluster.launch("catalog-2");
+    cluster.launch("catalog-3");
+    sh(cluster, "timeout 60 catalog-raft -i 1", 1, "catalog-3 runs an older release").await;
+
+    cluster.kill("catalog-3").await;
+    cluster.override_start("catalog-3", |start| start.environment.clear());
     cluster.start_all().await.expect("all serve again");
-    cluster.wait_equal_hashes().await;
-    sh(cluster, "catalogctl upgrade", 0, "at level 11").await;
+    let shop = Shop::new(cluster);
+    shop.wait_for_new_store().await;
+    assert_eq!(shop.get("/v1/shop?read=linearizable").await.json()["closed"], true);
 }

@@ -61,16 +61,10 @@ async fn places_outlast_a_failover_a_restart_and_a_restore() {
 
     sh(cluster, "catalogctl backup sale.backup", 0, "").await;
     cluster.kill_at_once(&cluster.catalogs());
-    sh(cluster, "rm -r catalog-[123]; catalog-raft -i 1 --restore sale.backup", 0, "paused").await;
+    sh(cluster, "rm -r catalog-[123]; catalog-raft -i 1 --restore sale.backup", 0, "start closed").await;
     cluster.start_all().await.expect("it serves again");
     assert_eq!(standings(&shop).await, drawn);
-    eventually("the leader's first entry has paused the sale", || async {
-        let list = shop.get("/v1/items/8/waiting-list").await.json();
-        if list["paused"] == true { Ok(()) } else { Err(list) }
-    })
-    .await;
-    sh(cluster, "catalogctl waiting-list 8", 0, "--on-sale yes resumes it").await;
-    cluster.ctl(&["change", "8", "--on-sale", "yes"]).await;
+    cluster.reopen().await;
 
     // The second command runs once the first has reported a position.
     let follow = |place: String, then: String| {
@@ -115,11 +109,11 @@ async fn units_that_were_sold_after_the_backup_go_to_nobody_else() {
     let lost = last_cursor().await;
 
     restore("early.backup").await;
-    sh(cluster, "catalogctl buy 8 --customer x", 1, "not on sale").await;
+    sh(cluster, "catalogctl buy 8 --customer x", 1, "closed").await;
     assert_eq!(resume_after(&lost).await, last_cursor().await);
-    sh(cluster, &format!("catalogctl buy --hold {first} --ahead"), 0, "").await;
-    sh(cluster, &format!("catalogctl buy 8 --customer {second} --ahead"), 0, "").await;
-    sh(cluster, "catalogctl change 8 --on-sale yes && catalogctl open 8", 0, "").await;
+    sh(cluster, &format!("catalogctl buy --hold {first} --ahead --lost"), 0, "").await;
+    sh(cluster, &format!("catalogctl buy 8 --customer {second} --ahead --lost"), 0, "").await;
+    sh(cluster, "catalogctl reopen --yes && catalogctl open 8", 0, "").await;
     let states: Vec<_> = standings(&shop).await.into_iter().map(|[_, _, state, _]| state).collect();
     assert!(states.iter().all(|state| state != "held" && state != "waiting"), "{states:?}");
 

@@ -60,6 +60,7 @@ async fn a_restored_group_goes_on_and_old_knowledge_does_no_harm() {
     assert_eq!((compacted.status, &compacted.json()["title"]), (410, &json!("Compacted")), "{compacted:?}");
     assert_eq!(order(&early).await, placed, "it is known for ever");
     assert_eq!(shop.stock(item.number).await, stock);
+    cluster.reopen().await;
     let again = order(&late).await;
     assert_eq!(order(&late).await, again);
     assert_eq!(shop.stock(item.number).await, stock - 1, "placed again, once");
@@ -109,6 +110,7 @@ async fn a_restore_that_is_killed_at_any_step_goes_on_with_the_next_start() {
     cluster.start_all().await.expect("it serves");
     shop.wait_for_new_store().await;
     assert_eq!(shop.ledger("frontend-1").await, ledger);
+    cluster.reopen().await;
     assert_eq!(shop.buy(1).await.text(), BOUGHT);
     cluster.wait_equal_hashes().await;
 }

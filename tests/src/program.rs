@@ -2,10 +2,14 @@
 
 use std::{path::Path, process::Stdio};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::process::Command;
 
-use crate::cluster::{TestCluster, binaries};
+use crate::{
+    cluster::{TestCluster, binaries},
+    eventually,
+    shop::Shop,
+};
 
 impl TestCluster {
     /// Runs `program` with the cluster's layout. Returns whether it succeeded, and all that it printed.
@@ -52,5 +56,18 @@ impl TestCluster {
     pub async fn restore(&self, backup: &str) -> (bool, String) {
         let run_dir = self.cluster.run_dir.to_str().expect("a path that is text");
         self.runs("catalog-raft", &["-i", "1", "--run-dir", run_dir, "--restore", backup]).await
+    }
+
+    /// Reopens a restored store, as soon as its front end serves it.
+    ///
+    /// # Panics
+    /// When that does not succeed in time.
+    pub async fn reopen(&self) {
+        let shop = Shop::new(self);
+        eventually("the store is reopened", || async {
+            let answer = shop.patch("/v1/shop", json!({"closed": false})).await;
+            if answer.status == 200 { Ok(()) } else { Err(answer.text()) }
+        })
+        .await;
     }
 }

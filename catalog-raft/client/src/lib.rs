@@ -34,7 +34,7 @@ pub mod protocol {
 pub mod v2 {
     pub use catalog_model::v2::{
         Absence, Action, Allocation, Answer, Basket, BasketFault, BasketLine, BasketRefusal, Blocked, Cancellation,
-        ChangeCursor, ChangePage, ChangeQuery, ChangedItem, ChannelLine, ChannelOrder, ChannelReport, Command,
+        ChangeCursor, ChangePage, ChangeQuery, ChangedItem, ChannelLine, ChannelOrder, ChannelReport, Closed, Command,
         CountRow, Credits, Cursor, DEFAULT_CLAIM_SECONDS, Data, EntryKind, Erasure, ErasurePreviewQuery, ErasureRun,
         ErasureSurvey, Fulfilment, HoldDetails, HoldFilter, HoldPurchase, HoldQuery, HoldRelease, HoldState, Holder,
         HoldsReleased, InvalidChangeCursor, InvalidCursor, ItemDetails, ItemPatch, ItemQuery, ItemSales, ItemSummary,
@@ -44,12 +44,13 @@ pub mod v2 {
         MAX_LINE_ID, MAX_LOCATION_CODE, MAX_LOCATION_CODES, MAX_LOCATIONS, MAX_NAMED_TEXTS, MAX_OPTION_BYTES,
         MAX_PARTS, MAX_PLACES, MAX_REASON, MAX_REFERENCES, MAX_ROWS, MAX_SHIPMENT_LINES, MAX_SHIPMENTS,
         MAX_SUMMARY_TOPICS, MAX_WAIT_SECONDS, MAX_WARNINGS, MatchedLine, NamedTexts, NewHold, NewItem, NewPart,
-        Opening, OrderDetails, OrderQuery, OrderState, OrderWarning, Outcome, PastShelf, PastStock, PastStockQuery,
-        Profile, ProfilePatch, Purchase, QuantityUpdate, ReadAnswer, ReadScope, Reallocation, Refund, RetentionStatus,
-        Return, RowFault, SALES_STEP_MS, SaleFilter, SaleState, Sales, SalesQuery, Sells, ShelfChange, Shipment,
-        ShipmentChange, ShipmentRecord, Shipping, Shop, ShopPatch, SkuLine, Sort, SortField, Sourcing, StockCount,
-        Submitted, Sum, Terms, Totals, Transfer, Transferred, UnrecognizedOutcome, Wait, WaitingList, WarehouseCount,
-        WarehouseFault, WarehouseRefusal, WarehouseStock, WarningKind, Withdrawal, channel_order_id, is_location_code,
+        NotOwner, Opening, OrderDetails, OrderQuery, OrderState, OrderWarning, Outcome, PastShelf, PastStock,
+        PastStockQuery, Profile, ProfilePatch, Purchase, QuantityUpdate, ReadAnswer, ReadScope, Reallocation, Refund,
+        RetentionStatus, Return, RowFault, SALES_STEP_MS, SaleFilter, SaleState, Sales, SalesQuery, Sells, ShelfChange,
+        Shipment, ShipmentChange, ShipmentRecord, Shipping, Shop, ShopPatch, SkuLine, Sort, SortField, Sourcing,
+        StockCount, Submitted, Sum, Terms, Totals, Transfer, Transferred, UnrecognizedOutcome, Wait, WaitingList,
+        WarehouseCount, WarehouseFault, WarehouseRefusal, WarehouseStock, WarningKind, Withdrawal, channel_order_id,
+        is_location_code,
     };
 }
 

@@ -86,16 +86,25 @@ pub trait Backend: Send + Sync {
     fn local(self: Arc<Self>, endpoint: LocalEndpoint, call: Call) -> BoxFuture<'static, Handled>;
 }
 
-/// The sender of a write, as recorded in the journal: the name of a token or certificate. If the store uses tokens, the
-/// authentication layer (`Gate`) adds the author to the request as an extension.
+/// What the rules must know about the sender of a write. If the store uses tokens, the authentication layer (`Gate`)
+/// adds the author to the request as an extension.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Author(pub Option<Arc<str>>);
+pub struct Author {
+    /// The name of the token or certificate, as recorded in the journal.
+    pub name: Option<Arc<str>>,
+    /// See [`Command::lacks_read`].
+    pub lacks_read: bool,
+    /// Whether the sender has marked the write as [lost](Command::lost).
+    pub enters_lost: bool,
+}
 
 impl Author {
     /// Builds a command that records this author as its sender.
     pub fn command(self, key: &Key, issued_at: Revision, action: Action) -> Command {
         let mut command = Command::new(key.id, key.origin, issued_at, action);
-        command.by = self.0;
+        command.by = self.name;
+        command.lacks_read = self.lacks_read;
+        command.lost = self.enters_lost;
         command
     }
 }

@@ -11,6 +11,7 @@ pub mod frame;
 mod golden;
 pub mod levels;
 pub mod outcomes;
+pub mod owners;
 pub mod protocol;
 pub mod record;
 pub mod rights;

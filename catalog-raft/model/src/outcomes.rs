@@ -84,6 +84,7 @@ pub fn facts(outcome: &Outcome) -> Facts<'_> {
         Outcome::RowRefused { .. } | Outcome::Unrecognized(_) => refused(Unnamed),
         Outcome::Invalid | Outcome::KeyReused | Outcome::Expired => refused(Nothing),
         Outcome::WebhookRefused(_) | Outcome::UpgradeRequired { .. } | Outcome::Blocked(_) => refused(Nothing),
+        Outcome::Closed(_) | Outcome::NotOwner(_) => refused(Nothing),
     }
 }
 

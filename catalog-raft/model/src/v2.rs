@@ -59,7 +59,7 @@ pub use self::{
     },
     message::{REQUEST, RESPONSE, ReadAnswer, Request, Response, Submitted},
     notes::{Notes, ShortLine},
-    outcome::{Annotated, Answer, Blocked, Outcome, RowFault, UnrecognizedOutcome},
+    outcome::{Annotated, Answer, Blocked, Closed, NotOwner, Outcome, RowFault, UnrecognizedOutcome},
     past_stock::{PastShelf, PastStock, PastStockQuery},
     profile::{
         MAX_ATTRIBUTE_BYTES, MAX_FORMER_CURRENCIES, MAX_IDENTIFIER, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, NamedTexts,

@@ -13,7 +13,8 @@
 //! - The result depends on the log alone. Time comes from the entry: there is no clock and no random number generator.
 //! - Entries are applied in order, each once.
 //! - A command takes effect at most once while its id is remembered. A retry gets the first answer.
-//! - No right is checked here. Only `http/rights.rs` of server-kit and `serve/peers/rights.rs` of a replica do that.
+//! - No right is checked here: `http/rights.rs` of server-kit and `serve/peers/rights.rs` of a replica do that. Only
+//!   `owners.rs` compares the sender of a command with the owner of an order, which no other server knows.
 //! - The rules of a feature level never change: see [`Level`].
 
 mod finish;
@@ -172,9 +173,12 @@ impl Catalogue {
         let has_time = time_ms > 0 || !commands.is_empty();
         self.selling.begin_journal(level, index, has_time.then_some(time_ms), self.view.was_ever_filled());
         let mut changes = EntryChanges::new(index, time_ms, level);
-        if self.selling.must_pause_sales && time_ms > 0 {
+        if self.selling.is_just_restored && time_ms > 0 {
+            self.selling.is_just_restored = false;
             let mut context = self.context(&mut changes, ledger);
-            pause_sales(&mut context);
+            if !context.selling.is_closed {
+                pause_sales(&mut context);
+            }
             webhooks::pause_after_restore(&mut context);
         }
         if level.has(Feature::StoreTime) && time_ms > 0 {
@@ -276,7 +280,8 @@ impl Catalogue {
             shelves_since: self.selling.shelves_since,
             shelves_since_ms: self.selling.shelves_since_ms,
             shipments_since: self.selling.shipments_since,
-            must_pause_sales: self.selling.must_pause_sales,
+            is_just_restored: self.selling.is_just_restored,
+            is_closed: self.selling.is_closed,
             parent_group: self.parent_group,
             ..Meta::new(horizon, orders, hashes, remembered, idempotency_keys, self.selling.clock, level, group)
         }

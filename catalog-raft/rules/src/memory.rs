@@ -135,7 +135,7 @@ impl MemoryStore {
             ReadScope::Retention => Data::Retention(Box::new(catalogue.retention())),
             ReadScope::Holders => Data::Holders(catalogue.holders()),
             ReadScope::RemovedTokens(query) => catalogue.removed_tokens(query),
-            ReadScope::Shop => Data::Shop(catalogue.shop().clone()),
+            ReadScope::Shop => Data::Shop(catalogue.shop_as_answer()),
             ReadScope::Changes(query) => Data::Changes(catalogue.items().changes(catalogue.group(), query)),
             ReadScope::Webhooks => Data::Webhooks(catalogue.webhooks().map(|it| it.webhook.clone()).collect()),
             _ => unreachable!("the lint above keeps this match complete"),

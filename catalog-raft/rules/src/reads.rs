@@ -21,6 +21,11 @@ impl Catalogue {
         &self.selling.shop
     }
 
+    /// The settings of the shop, and whether the store is closed.
+    pub fn shop_as_answer(&self) -> Shop {
+        self.selling.shop_as_answer()
+    }
+
     pub fn webhooks(&self) -> impl Iterator<Item = &StoredWebhook> {
         self.selling.webhooks.values()
     }
@@ -77,7 +82,12 @@ impl Catalogue {
         Ok(match ledger.order(id)? {
             Some(order) => match extras_of(&order, ledger)? {
                 extras if extras.source == OrderSource::Void => Err(Absence::Cancelled),
-                extras => Ok(extras.into_details(order, self.shop())),
+                extras => {
+                    let owner = extras.owner().map(Into::into);
+                    let mut details = extras.into_details(order, self.shop());
+                    details.owner = owner;
+                    Ok(details)
+                }
             },
             None => Err(Absence::Unknown),
         })

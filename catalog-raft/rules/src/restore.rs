@@ -273,7 +273,8 @@ impl Restore {
         catalogue.level = meta.level;
         catalogue.group = meta.group;
         catalogue.parent_group = meta.parent_group;
-        catalogue.selling.must_pause_sales = meta.must_pause_sales;
+        catalogue.selling.is_just_restored = meta.is_just_restored;
+        catalogue.selling.is_closed = meta.is_closed;
         others.extend(idempotency_keys);
         others.sort_by_key(|(version, _)| *version);
         fill(&mut catalogue.window, placed, others)?;

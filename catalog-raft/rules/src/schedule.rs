@@ -17,6 +17,7 @@ impl Catalogue {
     pub fn next_grace_end(&self) -> Option<u64> {
         let waiting = &self.selling.waiting;
         let places = [&waiting.timeouts, &waiting.ended].into_iter().filter_map(|by_time| by_time.first().copied());
+        let places = places.filter(|_| !self.selling.is_closed);
         let (at_ms, _) = places.chain(self.selling.holds.next_to_forget()).min()?;
         Some(at_ms.saturating_sub(self.selling.clock.now_ms))
     }
@@ -25,17 +26,17 @@ impl Catalogue {
     /// restore, quantity updates, or waiting-list steps.
     pub fn has_backlog(&self) -> bool {
         let waiting = &self.selling.waiting;
+        let is_timed_out = waiting.timeouts.first().is_some_and(|(at_ms, _)| *at_ms <= self.selling.clock.now_ms);
         self.selling.journal.opened_to.is_some()
-            || self.selling.must_pause_sales
+            || self.selling.is_just_restored
             || self.selling.shop.locations.iter().any(|location| location.updating.is_some())
-            || !waiting.due.is_empty()
-            || waiting.timeouts.first().is_some_and(|(at_ms, _)| *at_ms <= self.selling.clock.now_ms)
+            || (!self.selling.is_closed && (!waiting.due.is_empty() || is_timed_out))
     }
 
     /// The items whose sale should have opened by `time_ms`, in milliseconds since the Unix epoch. Paused items are
-    /// excluded.
+    /// excluded, and a closed store opens no sale.
     pub fn due_to_open(&self, time_ms: u64) -> impl Iterator<Item = ItemNumber> {
-        self.view.profiles.opening_by(time_ms)
+        self.view.profiles.opening_by(time_ms).take_while(|_| !self.selling.is_closed)
     }
 
     /// Advances the store's clock by `idle_ms` before a log entry is applied. The leader reports this idle time when it

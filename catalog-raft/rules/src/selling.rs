@@ -40,13 +40,21 @@ pub(super) struct Selling {
     pub shipments_since: Option<Version>,
     pub erased_at: Revision,
     pub retention: Option<Retention>,
-    pub must_pause_sales: bool,
+    pub is_just_restored: bool,
+    pub is_closed: bool,
     /// Whether the current log entry follows a [`Catalogue::skip`](crate::Catalogue::skip). It is reset when that entry
     /// ends, so it is not stored.
     pub is_skipping: bool,
 }
 
 impl Selling {
+    /// The shop's settings as clients see them. `closed` is not in the stored row, so that a restore changes no hash.
+    pub fn shop_as_answer(&self) -> Shop {
+        let mut shop = self.shop.clone();
+        shop.closed = self.is_closed;
+        shop
+    }
+
     /// The hold or waiting-list entry with this id as clients see it, or the reason why it is gone. `None` if the id is
     /// unknown.
     pub fn hold_or_place(&self, id: OrderId) -> Option<Result<HoldDetails, Absence>> {

@@ -11,7 +11,6 @@ use catalog_model::{
     v2::{Shop, TokenHash, Webhook},
 };
 use catalog_rules::{
-    SalesInBackup,
     reconcile::{Reconciler, Reconciliation, Spill},
     rows::{Meta, StoredWebhook, Table, read_value},
 };
@@ -66,8 +65,7 @@ pub fn check_and_reconcile(file: &mut dyn Read, spill: Box<dyn Spill>) -> io::Re
 #[derive(Debug)]
 pub struct Checked {
     pub contents: Contents,
-    /// The limited sales in the backup. A restore pauses these sales, and also the webhooks.
-    pub sales: SalesInBackup,
+    /// The webhooks, which a restore pauses.
     pub webhooks: Vec<Webhook>,
     pub removed_tokens: Vec<TokenHash>,
     pub erase_after_days: Option<u32>,
@@ -92,7 +90,6 @@ fn check_rows(
 ) -> io::Result<Checked> {
     let mut removed_tokens = Vec::new();
     let mut erase_after_days = None;
-    let mut sales = SalesInBackup::default();
     let mut webhooks = Vec::new();
     reader.verify_with(header.state.hashes, |table, key, value| {
         inspect(table, key, value);
@@ -103,9 +100,9 @@ fn check_rows(
         } else if table == Table::RemovedTokens {
             removed_tokens.extend(TokenHash::try_from(key).ok());
         }
-        sales.row(table, key, value)
+        Ok(())
     })?;
-    Ok(Checked { contents: contents(header), sales, webhooks, removed_tokens, erase_after_days })
+    Ok(Checked { contents: contents(header), webhooks, removed_tokens, erase_after_days })
 }
 
 /// Reads only the header of a snapshot or backup, and returns its summary. The rest of the file is not verified.

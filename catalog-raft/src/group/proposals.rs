@@ -150,7 +150,7 @@ impl Proposals {
         }
         let deadline = Instant::now() + wait;
         let level = self.state.level() as u8;
-        if commands.iter().all(|command| command.action.min_level() <= level) && !self.blocked.has_any_of(&commands) {
+        if commands.iter().all(|command| command.needed_level() <= level) && !self.blocked.has_any_of(&commands) {
             return self.commit(commands, deadline).await;
         }
         let Ok(_permit) = timeout_at(deadline, self.steady_level.acquire()).await else {

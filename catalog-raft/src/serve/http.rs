@@ -44,6 +44,9 @@ use crate::{
     metrics_page::MetricsPage,
 };
 
+/// The finding of a store that is closed after a restore.
+const STORE_CLOSED: &str = "the store is closed after a restore, and takes no new order, hold or shipment: enter what was \
+    lost, and then run catalogctl reopen";
 /// The limits for HTTP clients. Other servers use the peer port, and do not count against them. Most file
 /// descriptors are left to those servers and to RocksDB, which ends the replica if it cannot open a file.
 const LIMITS: http::Limits = http::Limits { connections: 4_096, quarters_of_files: 1, head: Duration::from_secs(30) };
@@ -139,6 +142,7 @@ fn status(api: &Api) -> axum::Json<FullStatus> {
     let archive = api.metrics.archive.as_deref();
     let own = [
         (WRONG_CLOCK, api.integrity.clocks().warning()),
+        ("store_closed", api.reads.state().is_closed().then(|| STORE_CLOSED.to_owned())),
         ("snapshot_failed", api.reads.state().snapshot_failures().last()),
         ("snapshot_damaged", api.reads.state().current_snapshot().warning()),
     ];

@@ -110,7 +110,7 @@ impl State {
     pub fn webhooks_to_send(&self) -> Vec<CommandId> {
         let catalog = self.read_lock();
         let ids = catalog.webhooks().map(|stored| stored.webhook.id);
-        if catalog.meta().must_pause_sales { Vec::new() } else { ids.collect() }
+        if catalog.meta().is_just_restored { Vec::new() } else { ids.collect() }
     }
 
     /// A webhook subscription with its secrets.
@@ -125,7 +125,7 @@ impl State {
 
     /// The settings of the shop.
     pub fn shop(&self) -> Result<(Revision, Shop), Installing> {
-        self.read(|catalog| catalog.shop().clone())
+        self.read(|catalog| catalog.shop_as_answer())
     }
 
     /// The stock of an item.

@@ -83,7 +83,7 @@ pub fn bootstrap_from_backup(
     let mut reader = SnapshotReader::open(backup)?;
     if reader.header.state.level > level {
         let why = format!(
-            "it is of level {}, which not all replicas know: install this version on all of them",
+            "it is of level {}, which this version does not know: install a newer version on all replicas",
             reader.header.state.level as u8
         );
         return Err(io::Error::new(io::ErrorKind::InvalidData, why));

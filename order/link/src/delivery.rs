@@ -58,7 +58,7 @@ impl Item {
     /// later attempts.
     fn command_for(&self, level: u8) -> Cow<'_, Command> {
         let mut command = Cow::Borrowed(&self.command);
-        if level < NEWEST_LEVEL && self.command.action.min_level() > level {
+        if level < NEWEST_LEVEL && self.command.needed_level() > level {
             Downgrade::drop_answers(command.to_mut(), level);
         }
         command
@@ -194,7 +194,7 @@ impl Delivery {
         }
         let mut sent = Vec::with_capacity(self.items.len());
         for (i, (item, result)) in self.items.iter().zip(&mut self.results).enumerate() {
-            if known < NEWEST_LEVEL && item.command_for(best).action.min_level() > known {
+            if known < NEWEST_LEVEL && item.command_for(best).needed_level() > known {
                 continue;
             }
             if result.is_none() && item.tries.begin() {
@@ -214,7 +214,7 @@ impl Delivery {
         let wait = timeout - HEARD_BEFORE.min(timeout / 4);
         let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
         let commands: Vec<_> = sent.iter().map(|&i| self.items[i].command_for(best)).collect();
-        let level = commands.iter().map(|command| command.action.min_level()).fold(0, u8::max);
+        let level = commands.iter().map(|command| command.needed_level()).fold(0, u8::max);
         let body = encode_batch(&PlaceBatch { commands: commands.iter().map(AsRef::as_ref).collect(), wait_ms });
         let servers = self.servers.clone();
         self.under_way[server] = true;
@@ -234,7 +234,7 @@ impl Delivery {
     /// server would delay the orders queued behind them.
     fn refuse_unsupported(&mut self, best: u8) {
         for (item, result) in self.items.iter().zip(&mut self.results) {
-            let level = item.command_for(best).action.min_level();
+            let level = item.command_for(best).needed_level();
             if result.is_none() && level > best {
                 let version = Version { revision: item.command.issued_at, n: 0 };
                 let answer = Answer { version, outcome: Outcome::UpgradeRequired { level } };
@@ -299,10 +299,13 @@ impl Delivery {
         let other = (0..self.servers.len()).any(|i| self.servers.is_live(i) && !self.under_way[i] && !self.failed[i]);
         for (i, answer) in sent.into_iter().zip(answers) {
             let tries = &self.items[i].tries;
-            if matches!(answer, Err(NotPlaced::Overloaded | NotPlaced::Unavailable(_))) {
+            let is_closed = matches!(&answer, Ok(placed) if matches!(placed.answer.outcome, Outcome::Closed(_)));
+            if is_closed || matches!(answer, Err(NotPlaced::Overloaded | NotPlaced::Unavailable(_))) {
                 tries.end_without_effect();
             }
             match answer {
+                // The store does not remember this refusal, so another attempt may still pass once it has reopened.
+                Ok(_) if is_closed && tries.may_have_effect() => {}
                 Ok(placed) => self.results[i] = Some(Ok(placed)),
                 Err(NotPlaced::Overloaded) if !other && !tries.may_have_effect() => {
                     self.results[i].get_or_insert(Err(NotPlaced::Overloaded));

@@ -50,7 +50,7 @@ pub(super) async fn place(
     }
     // Only front ends may set the authors of their commands. For any other sender, authentication supplies `author`,
     // which overrides them.
-    if let Some(Extension(Author(name))) = &author {
+    if let Some(Extension(author)) = &author {
         // This route requires only the right `buy`, so refuse commands that need more. Front ends skip this check,
         // because they have checked their own clients' rights.
         if batch.commands.iter().any(|command| command.action.goes_ahead()) {
@@ -61,7 +61,10 @@ pub(super) async fn place(
             let detail = "a price, a discount or a refund needs the right price: send it to its route under /v1/orders";
             return Err(Refused::new(&NOT_PERMITTED, detail));
         }
-        batch.commands.iter_mut().for_each(|command| command.by.clone_from(name));
+        for command in &mut batch.commands {
+            command.by.clone_from(&author.name);
+            command.lacks_read = author.lacks_read;
+        }
     }
     let wait = Duration::from_millis(batch.wait_ms.into()).min(shop.deadline);
     let deadline = Instant::now() + wait;

@@ -303,15 +303,8 @@ async fn restore_backup(release: Release, backup: &str) {
     let (restored, output) = cluster.restore(backup).await;
     assert!(restored, "{output}");
     cluster.start_all().await.expect("it serves");
-    // Backups since 1.0.0 have sales with waiting lists, which a restore pauses.
-    let list = eventually("the leader's first entry has paused the sales", || async {
-        let list = Shop::new(&cluster).get("/v1/items/820/waiting-list").await.json();
-        if (list["paused"] == true) == (release.level >= V1_0_0.level) { Ok(list) } else { Err(list) }
-    })
-    .await;
-    if list["paused"] == true {
-        cluster.ctl(&["change", "820", "821", "--on-sale", "yes"]).await;
-    }
+    assert_eq!(Shop::new(&cluster).buy(1).await.status, 503, "the backup of any release starts closed");
+    cluster.reopen().await;
     assert_recorded_responses(&cluster, release, NEWEST).await;
     assert_old_holds_count(&cluster).await;
     if release.level >= V1_3_0.level {

@@ -31,6 +31,7 @@ async fn every_released_type_of_event_is_delivered() {
     let restore = async |backup: &str| {
         assert!(cluster.restore(backup).await.0);
         cluster.start_all().await.expect("it serves");
+        cluster.reopen().await;
     };
     let run = async |commands: &str| {
         for command in commands.split(';') {

@@ -14,7 +14,8 @@ use axum::{
 use bytes::Bytes;
 use catalog_model::{
     CommandId, Revision,
-    v2::{Action, ItemPatch, NewHold},
+    owners::is_foreign,
+    v2::{Action, ItemPatch, NewHold, NotOwner, Outcome},
 };
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use tokio::time::{Instant, timeout_at};
@@ -121,6 +122,20 @@ impl Call {
         self.author.clone()
     }
 
+    /// Parses `?lost=`, which marks the request's writes as lost in a restore.
+    pub(crate) fn take_lost_mark(&mut self) -> Result<(), Problem> {
+        self.author.enters_lost = self.flag("lost")?;
+        Ok(())
+    }
+
+    /// Rejects the read of an order or a hold that `owner` owns, if the sender is another client without `read`.
+    pub(crate) fn check_owner(&self, owner: Option<&str>) -> Result<(), Problem> {
+        if self.author.lacks_read && is_foreign(owner, self.author.name.as_deref()) {
+            return Err(refusals::refusal(&Outcome::NotOwner(NotOwner::new())));
+        }
+        Ok(())
+    }
+
     /// Rejects an action that needs the right `edit` or `price` if the sender lacks that right. The check depends on
     /// the request body, which the authentication layer does not see.
     pub(crate) fn check_right(&self, action: &Action) -> Result<(), Refused> {
@@ -136,7 +151,7 @@ impl Call {
         let refuse = |refusal: &refusals::Refusal| {
             Refused::from(refusal.because(format!("{why}, and nothing was done")).with("right", right))
         };
-        Err(match self.author.0 {
+        Err(match self.author.name {
             Some(_) => refuse(&NOT_PERMITTED),
             None => refuse(&TOKEN_NEEDED).with(WWW_AUTHENTICATE, "Bearer"),
         })

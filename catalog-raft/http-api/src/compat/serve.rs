@@ -37,6 +37,10 @@ pub async fn write(call: &Call, operation: &Operation) -> Result<Response, Refus
     let (status, body) = match placed.answer.outcome.plain() {
         // `write_body` takes the stored encoding of an outcome, which has no variant for a refusal about a kit.
         outcome @ Outcome::BasketRefused(_) => (422, error_body(&refusal(outcome).detail)),
+        outcome @ (Outcome::Closed(_) | Outcome::NotOwner(_)) => {
+            let problem = refusal(outcome);
+            (problem.status, error_body(&problem.detail))
+        }
         Outcome::Blocked(_) => (422, error_body(BLOCKED)),
         _ => write_body(operation, &placed.answer.outcome.into_stored(OrderForm::Plain)),
     };

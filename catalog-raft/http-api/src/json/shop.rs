@@ -50,6 +50,11 @@ pub struct Shop {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub erase_after_days: Option<u32>,
+    /// True if the store was restored and has not been reopened yet. It then takes only orders, holds and shipments
+    /// that are marked as `lost`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub closed: Option<bool>,
 }
 
 /// A change of the shop's settings, with at least one field. Null removes a setting.
@@ -90,6 +95,9 @@ pub struct ShopChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = false)]
     pub keep_prices: Option<bool>,
+    /// False reopens a store that is closed after a restore. True gets 422, because only a restore closes a store.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub closed: Option<bool>,
 }
 
 impl From<&v2::Shop> for Shop {
@@ -104,6 +112,7 @@ impl From<&v2::Shop> for Shop {
             strict_stock: shop.strict_stock.then_some(true),
             low_stock: shop.low_stock,
             erase_after_days: shop.erase_after_days,
+            closed: shop.closed.then_some(true),
             image_origins: Vec::new(),
             currency: code.map(Into::into),
             decimals: code.and_then(Currency::from_code).map(|currency| currency.decimals().into()),
@@ -123,6 +132,7 @@ impl From<&v2::ShopPatch> for ShopChange {
             strict_stock: patch.strict_stock,
             erase_after_days: patch.erase_after_days.map(|to| to.map(|days| u64::from(days).into())),
             confirm_erasure: None,
+            closed: patch.reopen.then_some(false),
             keep_prices: patch.keep_prices.then_some(true),
         }
     }

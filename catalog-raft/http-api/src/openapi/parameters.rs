@@ -172,6 +172,9 @@ parameters! {
     /// Bypasses the waiting list: takes free units even if other customers are waiting, the item is paused, or its sale
     /// has not opened. Needs the rights `buy` and `edit`.
     Ahead = Query("ahead", flag());
+    /// Marks the request as one that a restore has lost, so that a closed store takes it. An open store ignores the
+    /// mark, and a retry may differ in it.
+    Lost = Query("lost", flag());
     /// The currency whose sales are summed. The default is the shop's currency or, if the period has no sales in it,
     /// the most recent currency that has sales.
     SalesCurrency = Query("currency", string().pattern(Some("^[A-Za-z]{3}$")));

@@ -1,5 +1,7 @@
 //! Refusals by authentication and permissions.
 
+use catalog_model::v2::{NotOwner, Outcome};
+
 use super::declaration::refusals;
 
 refusals! {
@@ -21,6 +23,19 @@ refusals! {
         meaning: "The token lacks the right named in `right`.",
         remedy: "Retry with a token that has this right.",
         catalogctl: "{detail}: the operator makes one with catalogctl token add",
+    }
+
+    NOT_OWNER = 403 "not-owner" {
+        operations: "placeOrder getOrder returnUnits refundOrder cancelOrder holdUnits getHold extendHold releaseHold \
+            buyHold listShipments",
+        meaning: "Another token [owns](../security.md#the-owner-of-an-order) the order or hold that has this id or this \
+            key. It exists, and nothing was done.",
+        remedy: "Look it up with a token that may `read`. Refund nothing and use no new key before you know whose it is.",
+        (Plain(Outcome::NotOwner(NotOwner { has_key: true, .. }))) => []
+            "another token has used this key for an order or a hold, and nothing was done: look that up with a token \
+            that may read. If it is another sale, give each client keys of its own";
+        (Plain(Outcome::NotOwner(_))) => []
+            "this order or hold belongs to another token, and nothing was done: use that token, or one that may read";
     }
 
     FOREIGN_PAGE = 403 "foreign-page" {

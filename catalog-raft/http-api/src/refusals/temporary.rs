@@ -60,6 +60,18 @@ refusals! {
         remedy: "Retry. Sales are not affected.",
     }
 
+    STORE_CLOSED = 503 "store-closed" {
+        operations: "placeOrder holdUnits buyHold shipUnits",
+        meaning: "The store is [closed](../operations/backup.md#after-a-restore), because it was restored and lacks the \
+            latest sales. This attempt did nothing, and the key is still unused.",
+        remedy: "Retry after the operator has run `catalogctl reopen`. To enter what the restore has lost, add `?lost=true`.",
+        catalogctl: "the store is closed after a restore, and nothing was done: add --lost if the restore has lost this \
+            request, or else wait until the operator has run catalogctl reopen",
+        (Plain(Outcome::Closed(_))) => []
+            "the store is closed after a restore, and this attempt did nothing: retry with the same key when the \
+            operator has reopened it";
+    }
+
     UNAVAILABLE = 503 "unavailable" {
         operations: "STORE",
         meaning: "The server reaches no majority of the replicas, no replica that is up to date enough, or has no free \

@@ -37,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Lists holds or waiting-list entries, sorted by id
 ///
-/// A filtered page may be short or empty and still have a `next`.
+/// A page of large holds may be short, and a filtered page even empty: follow `next` until it is null.
 #[utoipa::path(
     get, path = "/v1/holds", operation_id = "listHolds", tag = "holds",
     params(Limit, AfterHold, Consistency, MinRevision, HoldCustomer, HoldItem, HoldStates, HeldBy, WithReference),
@@ -108,7 +108,7 @@ async fn get(call: Call) -> Handled {
 /// the waiting-list entry becomes a hold with the same id. A retry returns the current `state`.
 #[utoipa::path(
     post, path = "/v1/holds", operation_id = "holdUnits", tag = "holds",
-    params(IdempotencyKey),
+    params(IdempotencyKey, Lost),
     request_body(content = NewHold, example = json!({
         "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45, "id": "a"}], "discount": 5,
         "seconds": 600, "customer": "ada", "note": "A gift", "replaces": "ada-19", "grace_seconds": 3600,
@@ -121,6 +121,7 @@ async fn get(call: Call) -> Handled {
     ),
 )]
 async fn create(mut call: Call) -> Handled {
+    call.take_lost_mark()?;
     let key = call.key()?;
     let body = call.body().await?;
     call.write(selling::parse_hold(call.content_type(), &body)?, Some(&key), |answer| {
@@ -176,11 +177,12 @@ async fn release(call: Call) -> Handled {
 /// With `ahead`, a waiting-list entry can be bought too, at the price when the customer joined the list.
 #[utoipa::path(
     post, path = "/v1/holds/{id}/order", operation_id = "buyHold", tag = "holds",
-    params(HoldId, Ahead),
+    params(HoldId, Ahead, Lost),
     request_body(content = Option<HoldPurchase>, example = json!({"shipped": true, "locations": ["main"]})),
     responses((status = 201, description = "The order. A retry shows its current `state`.", body = Order)),
 )]
 async fn buy(mut call: Call) -> Handled {
+    call.take_lost_mark()?;
     let mut purchase = v2::HoldPurchase::new(call.id()?);
     let body = call.body().await?;
     if !body.trim_ascii().is_empty() {

@@ -81,7 +81,7 @@ async fn get(call: Call) -> Handled {
 /// only one order per customer, derive the key from the sale and the customer with a keyed hash.
 #[utoipa::path(
     post, path = "/v1/orders", operation_id = "placeOrder", tag = "orders",
-    params(IdempotencyKey, Ahead),
+    params(IdempotencyKey, Ahead, Lost),
     request_body(content = NewOrder, example = json!({
         "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45, "id": "a"}],
         "discount": 5, "customer": "ada", "note": "A gift",
@@ -90,6 +90,7 @@ async fn get(call: Call) -> Handled {
     responses((status = 201, description = "The order. A retry shows its current `state`.", body = Order)),
 )]
 async fn place(mut call: Call) -> Handled {
+    call.take_lost_mark()?;
     let key = call.key()?;
     let body = call.body().await?;
     let mut action = selling::parse_purchase(call.content_type(), &body)?;
@@ -111,7 +112,7 @@ pub(super) fn placed(answer: &Answer) -> Draft {
 /// to orders without a key of their own.
 #[utoipa::path(
     post, path = "/v1/orders:batch", operation_id = "placeOrders", tag = "orders",
-    params(IdempotencyKey),
+    params(IdempotencyKey, Lost),
     request_body(content = OrderBatch, example = json!({"orders": [{
         "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45, "id": "a"}], "discount": 5,
         "customer": "ada", "note": "A gift", "idempotency_key": "ada-18", "locations": ["main"], "split": true, "shipped": false, "reference": "SO-1042", "channel": "web",
@@ -124,6 +125,7 @@ pub(super) fn placed(answer: &Answer) -> Draft {
     ))),
 )]
 async fn place_many(mut call: Call) -> Handled {
+    call.take_lost_mark()?;
     let key = Some(call.key()?).filter(|key| key.origin == KeyOrigin::Client);
     let body = call.body_within(MAX_BATCH_BODY).await?;
     let orders = selling::parse_purchases(key.as_ref(), call.content_type(), &body)?;

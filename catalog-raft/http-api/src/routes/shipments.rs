@@ -54,7 +54,7 @@ fn named(call: &Call) -> Result<v2::ShipmentChange, Problem> {
 /// means that an older order is now waiting for units that this shipment took.
 #[utoipa::path(
     post, path = "/v1/orders/{id}/shipments", operation_id = "shipUnits", tag = "warehouse",
-    params(OrderId, IdempotencyKey),
+    params(OrderId, IdempotencyKey, Lost),
     request_body(content = Option<NewShipment>, example = json!({
         "lines": [{"item_number": 1, "quantity": 1}], "location": "main", "reference": "1Z999", "from": "main",
         "if_shipped": 0,
@@ -62,6 +62,7 @@ fn named(call: &Call) -> Result<v2::ShipmentChange, Problem> {
     responses((status = 200, description = "The order as it is now.", body = Order)),
 )]
 async fn ship(mut call: Call) -> Handled {
+    call.take_lost_mark()?;
     let id = call.id()?;
     let key = call.key()?;
     let body = call.body().await?;

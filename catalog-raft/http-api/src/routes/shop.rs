@@ -43,7 +43,7 @@ async fn get(call: Call) -> Handled {
     params(IdempotencyKey),
     request_body(content = ShopChange, example = json!({
         "name": "Ada's Books", "currency": "EUR", "shipments": false, "strict_stock": true, "low_stock": 2,
-        "erase_after_days": null, "confirm_erasure": false, "keep_prices": true,
+        "erase_after_days": null, "confirm_erasure": false, "keep_prices": true, "closed": false,
     })),
     responses((status = 200, description = "The settings after the change.", body = Shop)),
 )]
@@ -87,6 +87,10 @@ fn patch_of(change: ShopChange) -> Result<ShopPatch, Problem> {
     patch.low_stock = change.low_stock.map(|to| to.map(units).transpose()).transpose()?;
     let days = |days: Integer| retention::check_days(days.at_least(1)).map_err(invalid);
     patch.erase_after_days = change.erase_after_days.map(|to| to.map(days).transpose()).transpose()?;
+    if change.closed == Some(true) {
+        return Err(invalid("closed can only be false: to stop selling, take the items off sale"));
+    }
+    patch.reopen = change.closed == Some(false);
     if patch == ShopPatch::default() {
         return Err(bad_request("nothing to change: give name, currency, shipments, low_stock or erase_after_days"));
     }

@@ -10,6 +10,7 @@ use axum::{
 use bytes::Bytes;
 use catalog_model::{
     Buyer, KeyOrigin,
+    owners::owner,
     v2::{Absence, Action, Answer, Data, ItemDetails, Outcome, ReadScope},
 };
 use serde::Serialize;
@@ -132,9 +133,23 @@ impl Call {
         Ok(self.backend.read(scope, self.read_options()?, self.deadline()).await?.ready()?)
     }
 
+    /// Reads an order or a hold, unless the sender may not see it because another token owns it.
+    pub(super) async fn read_by_id(&self, scope: ReadScope) -> Result<Read, Refused> {
+        let read = self.read_known(scope.clone()).await?;
+        match (&read.data, scope) {
+            (Data::Order(Ok(order)), _) => self.check_owner(order.owner.as_deref())?,
+            (Data::Hold(Ok(hold)), _) => self.check_owner(owner(hold.by.as_deref()))?,
+            (Data::Hold(Err(Absence::Bought)), ReadScope::Hold(id)) if self.lacks.read => {
+                Box::pin(self.read_by_id(ReadScope::Order(id))).await?;
+            }
+            _ => {}
+        }
+        Ok(read)
+    }
+
     /// Reads an order or a hold. If the id is unknown, a front end repeats the read as a linearizable read, because the
     /// client may have the id from an event or from another front end that is further ahead.
-    pub(super) async fn read_by_id(&self, scope: ReadScope) -> Result<Read, Refused> {
+    async fn read_known(&self, scope: ReadScope) -> Result<Read, Refused> {
         let options = self.read_options()?;
         let read = self.read(scope.clone()).await?;
         let is_unknown = matches!(read.data, Data::Order(Err(Absence::Unknown)) | Data::Hold(Err(Absence::Unknown)));

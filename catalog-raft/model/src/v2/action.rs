@@ -37,9 +37,23 @@ record! {
         action: Action,
     }
     optional {
-        /// The name of the client's API token, which is recorded in the journal. It does not affect the outcome: a
-        /// retry may use another token, and below feature level 6 the name is dropped.
+        /// The name of the client's API token or certificate, which is recorded in the journal. A token becomes the
+        /// owner of the order or hold that the command makes.
         by: Option<Arc<str>> = (tag 1, level 1),
+        /// Marks an order, a hold, its purchase or a shipment as lost in a restore, so that a closed store takes it. An
+        /// open store ignores the mark, and a retry may differ in it.
+        lost: bool = (tag 2, level 12),
+        /// Whether the client lacks the right `read`, and so may not touch the orders and holds of other tokens. The
+        /// server that checks the token sets this field.
+        lacks_read: bool = (tag 3, level 12),
+    }
+}
+
+impl Command {
+    /// The lowest feature level that can decode the command together with its action.
+    #[doc(hidden)]
+    pub fn needed_level(&self) -> u8 {
+        self.min_level().max(self.action.min_level())
     }
 }
 

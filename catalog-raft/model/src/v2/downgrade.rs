@@ -22,6 +22,9 @@ impl Downgrade {
     pub fn drop_answers(command: &mut Command, level: u8) {
         if !ANSWERS.is_open_at(level) {
             command.action.drop_answers();
+            // That level has neither closed stores nor owners.
+            command.lost = false;
+            command.lacks_read = false;
         }
     }
 
@@ -49,7 +52,7 @@ impl Downgrade {
     /// as it is. The replica would refuse an undecodable request as a whole.
     pub fn request_for_level(request: &Request, level: u8) -> Option<(Request, Self)> {
         match *request {
-            Request::Submit { ref commands, wait_ms } if commands.iter().any(|one| one.action.min_level() > level) => {
+            Request::Submit { ref commands, wait_ms } if commands.iter().any(|one| one.needed_level() > level) => {
                 let mut commands = commands.clone();
                 let downgrade = Self::to_level(&mut commands, level);
                 // Only the leader can confirm that the level is too low, so send it a request even if no command is
@@ -138,6 +141,16 @@ mod tests {
         assert!(Downgrade::request_for_level(&request(hinted.clone()), NEWEST_LEVEL).is_none());
         let (sent, _) = Downgrade::request_for_level(&request(hinted), OLDEST_LIVE_LEVEL).unwrap();
         assert_eq!(sent, request(plain));
+    }
+
+    #[test]
+    fn the_previous_release_gets_a_command_without_the_marks_of_its_sender() {
+        let plain = Command::new(CommandId(2), KeyOrigin::Client, 0, Action::ReleaseHold { hold: CommandId(1) });
+        let request = |command| Request::Submit { commands: vec![command], wait_ms: 1 };
+        for marked in [Command { lost: true, ..plain.clone() }, Command { lacks_read: true, ..plain.clone() }] {
+            let (sent, _) = Downgrade::request_for_level(&request(marked), OLDEST_LIVE_LEVEL).unwrap();
+            assert_eq!(sent, request(plain.clone()));
+        }
     }
 
     #[test]

@@ -24,7 +24,10 @@ impl Action {
                 units.states_restock = false;
             }
             Self::ChangeShipment(change) => change.restock = change.restock.filter(|restock| !restock),
-            Self::ChangeShop(patch) => patch.keep_prices = false,
+            Self::ChangeShop(patch) => {
+                patch.keep_prices = false;
+                patch.reopen = false;
+            }
             _ => {}
         }
     }

@@ -273,6 +273,30 @@ pub enum Outcome {
     /// The operator has blocked the command, because it triggers a bug in the rules. This attempt was not logged, but
     /// an earlier attempt may have taken effect.
     Blocked(Blocked),
+    /// The store is [closed](Shop::closed) after a restore. This attempt did nothing, and the command's id remains
+    /// unused.
+    Closed(Closed),
+    /// The command names or repeats an order or a hold that another API token owns.
+    NotOwner(NotOwner),
+}
+
+record! {
+    /// The details of [`Outcome::Closed`]. It has no fields yet.
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct Closed: Response {}
+    optional {}
+}
+
+record! {
+    /// The details of [`Outcome::NotOwner`].
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct NotOwner: Response {}
+    optional {
+        /// Whether the other token's order or hold has the command's own id, so both tokens have used one key.
+        has_key: bool = (tag 1, level 12),
+    }
 }
 
 record! {

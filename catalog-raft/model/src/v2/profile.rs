@@ -179,6 +179,9 @@ record! {
         /// When each of the last `former_currencies` ended, in milliseconds since the Unix epoch. Those that ended
         /// below feature level 11 have no time.
         currency_changes_ms: Vec<u64> = (tag 12, level 11),
+        /// Whether the store was restored and has not been reopened yet. A closed store takes an order, a hold or a
+        /// shipment only if it is marked as [lost](super::Command::lost).
+        closed: bool = (tag 13, level 12),
     }
 }
 
@@ -216,5 +219,7 @@ record! {
         erase_after_days: Option<Option<u32>> = (tag 6, level 10),
         /// Confirms that the items keep their numeric prices. Required to change or remove the currency.
         keep_prices: bool = (tag 7, level 12),
+        /// Reopens a store that is [closed](Shop::closed). It changes nothing in an open store.
+        reopen: bool = (tag 8, level 12),
     }
 }

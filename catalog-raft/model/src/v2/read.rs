@@ -256,6 +256,8 @@ record! {
         credits: Option<Box<Credits>> = (tag 10, level 10),
         /// Warnings about assumptions that the store had to make about the order's units, oldest first.
         warnings: Box<[super::OrderWarning]> = (tag 11, level 10),
+        /// The name of the API token that owns the order. Only a read of one order by its id sets it.
+        owner: Option<Arc<str>> = (tag 12, level 12),
     }
 }
 

@@ -190,6 +190,8 @@ fn outcomes_keep_their_bytes() {
         (Outcome::BasketRefused(Box::new(BasketRefusal::new(BasketFault::TooManyKits))), "370c00"),
         (Outcome::HoldsReleased(HoldsReleased::new(1, 2, Some(ID))), "380102010900"),
         (Outcome::Blocked(Blocked::new()), "3900"),
+        (Outcome::Closed(Closed::new()), "3a00"),
+        (Outcome::NotOwner(NotOwner { has_key: true }), "3b01010101"),
     ];
     variants_keep(&outcomes);
     variants_keep(&[
@@ -386,6 +388,7 @@ fn answers_keep_their_bytes_and_only_confirmations_can_go_to_level_11() {
         (Action::Return(Return { states_restock: true, ..units }), "0a09000101090101"),
         (Action::ChangeItem(ItemPatch { may_presume: true, ..ItemPatch::new(7) }), "0107010f0101"),
         (Action::ChangeShop(ShopPatch { keep_prices: true, ..ShopPatch::new() }), "0d01070101"),
+        (Action::ChangeShop(ShopPatch { reopen: true, ..ShopPatch::new() }), "0d01080101"),
         (change(Some(true)), "1709030104020101"),
     ];
     for (mut action, bytes) in confirmations {

@@ -70,6 +70,7 @@ pub(crate) fn buy(context: &mut Context<'_>, purchase: &HoldPurchase, supply: Su
     let extras = OrderExtras {
         source: if hold.has_ended { OrderSource::EndedHold } else { OrderSource::Hold },
         sources: sale.take(context, if hold.has_ended { Free } else { Held }, is_shipped),
+        is_ahead: context.marks_ahead(supply),
         buyer: hold.buyer,
         terms: hold.terms,
         skus: hold.skus.into(),

@@ -4,20 +4,32 @@ use std::io;
 
 use catalog_model::{
     KeyOrigin,
-    v2::{Answer, Command, Notes, Outcome},
+    v2::{Answer, Closed, Command, Notes, Outcome},
 };
 
 use super::{body::Body, permanent, repeats};
 use crate::{
     catalogue::Catalogue,
-    commands,
+    closed, commands,
     context::Context,
     entry_changes::EntryChanges,
     ledger::Ledger,
     level::Feature,
     notes::{note_further_faults, sku_of_refusal},
+    owners,
     rows::{DedupRecord, Remembered},
 };
+
+/// The refusals that depend on the sender or on the moment. They are not remembered, so the command's id stays unused.
+fn refusal_without_record(context: &Context<'_>, command: &Command, is_repeat: bool) -> io::Result<Option<Outcome>> {
+    if let Some(refusal) = owners::check_named(context, command)? {
+        return Ok(Some(refusal));
+    }
+    if is_repeat {
+        return owners::check_key(context, command);
+    }
+    Ok(closed::refuses(context, command)?.then(|| Outcome::Closed(Closed::new())))
+}
 
 impl Catalogue {
     /// Answers one command. A duplicate gets its first answer, a reused or expired id gets a refusal, and a new command
@@ -32,8 +44,12 @@ impl Catalogue {
         let body = Body::of(&command.action);
         let without_execution = self.answer_without_execution(changes, command, &body, ledger)?;
         let mut context = Context { view: &mut self.view, selling: &mut self.selling, changes, ledger };
+        if let Some(outcome) = refusal_without_record(&context, command, without_execution.is_some())? {
+            return Ok((Answer { version, outcome }, Notes::default()));
+        }
         if let Some(mut answer) = without_execution {
             let mut notes = answer.outcome.take_notes();
+            owners::hide_buyer(&context, command, &mut answer.outcome)?;
             notes.sku = sku_of_refusal(&context, &answer.outcome);
             notes.replayed = !matches!(
                 answer.outcome,
@@ -41,7 +57,8 @@ impl Catalogue {
             );
             return Ok((answer, notes));
         }
-        let outcome = commands::execute(&mut context, command, &body)?;
+        let mut outcome = commands::execute(&mut context, command, &body)?;
+        owners::hide_buyer(&context, command, &mut outcome)?;
         let mut notes = std::mem::take(&mut context.changes.noted);
         note_further_faults(&context, &command.action, &outcome, &mut notes);
         let sku = sku_of_refusal(&context, &outcome);

@@ -144,4 +144,8 @@ features! {
     PermanentKeys: Twelve,
     /// The index of orders lists every channel order that has an unmatched amount.
     UnmatchedAmounts: Twelve,
+    /// A restored store starts closed, instead of pausing its limited sales.
+    ClosedAfterRestore: Twelve,
+    /// An order or a hold belongs to the token that made it.
+    Owners: Twelve,
 }

@@ -33,6 +33,7 @@ pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, purchase: &Purchase, b
         fingerprint: body.fingerprint_to_store(),
         sources: sale.take(context, Free, purchase.shipped),
         terms: sale.terms,
+        is_ahead: context.marks_ahead(supply),
         ..OrderExtras::default()
     };
     Ok(Outcome::Placed(record(context, id, sale.rows, extras)))

@@ -41,8 +41,8 @@ record! {
         journal: JournalStart = (tag 1, level 6),
         /// The revision of the last erasure of personal data, or 0. Files with older data must be rewritten.
         erased_at: Revision = (tag 2, level 6),
-        /// Whether the state was restored from a backup, and no log entry has paused its sales yet.
-        must_pause_sales: bool = (tag 3, level 7),
+        /// Whether the state was restored from a backup, and no log entry has paused its webhooks yet.
+        is_just_restored: bool = (tag 3, level 7),
         /// The id of the Raft group whose backup this store was restored from, or 0.
         parent_group: u128 = (tag 4, level 7),
         /// The progress of erasure by age. `None` until the shop has set an age.
@@ -54,6 +54,8 @@ record! {
         /// The time from which the journal records shelf changes, in milliseconds since the Unix epoch. 0 if the store
         /// had no items before.
         shelves_since_ms: Option<u64> = (tag 8, level 11),
+        /// Whether the store was restored and has not been reopened yet.
+        is_closed: bool = (tag 9, level 12),
     }
 }
 
@@ -62,7 +64,14 @@ impl Meta {
     #[must_use]
     pub fn restored(self, level: Level, group: u128) -> Self {
         let is_marked = level.has(Feature::PauseAfterRestore);
-        Self { level, group, must_pause_sales: is_marked, parent_group: if is_marked { self.group } else { 0 }, ..self }
+        Self {
+            level,
+            group,
+            is_just_restored: is_marked,
+            is_closed: level.has(Feature::ClosedAfterRestore),
+            parent_group: if is_marked { self.group } else { 0 },
+            ..self
+        }
     }
 }
 

@@ -223,6 +223,8 @@ record! {
         /// The net amount of the journal's sales, returns and refunds for each line and part. Empty until the order's
         /// first refund.
         net_amounts: Vec<Vec<i64>> = (tag 23, level 11),
+        /// Whether the order was placed ahead of waiting lists. Staff do that for a checkout, so it has no owner.
+        is_ahead: bool = (tag 24, level 12),
     }
 }
 

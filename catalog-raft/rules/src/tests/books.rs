@@ -225,6 +225,7 @@ impl Books {
         let replica = &mut self.shop.replica;
         replica.store.tables.retain(|table, _| ![CustomerOrders, Postings, Sales].contains(table));
         replica.store.meta = replica.store.meta.restored(Level::NEWEST, u128::from(self.draws.0) << 64);
+        replica.store.meta.is_closed = false;
         replica.catalogue = replica.store.restore_verified(replica.limits).unwrap();
     }
 

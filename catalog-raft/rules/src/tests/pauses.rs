@@ -13,7 +13,6 @@ use super::{
     shop::{Shop, buy, buy_ahead, buy_place, edit_profile, hold, join, open},
     waiting::{LATER_MS, schedule, states, wait},
 };
-use crate::{SalesInBackup, rows::Table};
 
 fn set_on_sale(on_sale: bool) -> Action {
     edit_profile(1, |profile| profile.on_sale = Some(on_sale))
@@ -26,15 +25,11 @@ fn open_if_due() -> Action {
     Action::Open(opening)
 }
 
-/// Makes a new group of the shop's rows, and returns the items that it was told would be paused.
-fn restore(shop: &mut Shop) -> BTreeSet<u64> {
-    let (store, mut sales) = (&mut shop.replica.store, SalesInBackup::default());
-    for table in Table::in_snapshots() {
-        store.rows(table).for_each(|(key, value)| sales.row(table, key, value).unwrap());
-    }
+/// Makes a new group of the shop's rows, at a level that has no closed stores.
+fn restore(shop: &mut Shop) {
+    let store = &mut shop.replica.store;
     store.meta = store.meta.restored(Level::Seven, 7 << 120);
     shop.replica.catalogue = shop.replica.store.restore(shop.replica.limits).unwrap();
-    sales.to_pause(shop.now_ms)
 }
 
 fn paused(shop: &Shop) -> BTreeSet<u64> {
@@ -101,7 +96,7 @@ fn a_restore_pauses_the_sales_that_may_have_gone_on() {
         shop.ok(action);
     }
     shop.now_ms += 9_000;
-    assert_eq!(restore(&mut shop), [1, 2, 3, 4].into());
+    restore(&mut shop);
     assert!(shop.replica.catalogue.has_backlog());
     let Outcome::Opened(list) = shop.act({
         let mut opening = Opening::new(4);
@@ -182,6 +177,6 @@ fn a_restore_pauses_the_kits_of_a_paused_sale() {
     shop.ok(schedule(Some(LATER_MS)));
     shop.ok(wait("a", 1));
     shop.ok(open(1, 1));
-    assert_eq!(restore(&mut shop), [1, 2].into());
+    restore(&mut shop);
     assert_eq!(shop.act(hold(&[(2, 1)])), Outcome::NotOnSale { item_number: 2, wanted: 1 });
 }

@@ -60,6 +60,7 @@ impl History {
         if self.draws.one_in(4) {
             let replica = &mut self.shop.replica;
             replica.store.meta = replica.store.meta.restored(Level::NEWEST, replica.store.applied.into());
+            replica.store.meta.is_closed = false;
             replica.catalogue = replica.store.restore_verified(replica.limits).unwrap();
         }
     }

@@ -26,9 +26,19 @@ impl Shop {
 
     /// Sends an action under a client's key, a second after the last entry.
     pub fn send(&mut self, id: CommandId, action: impl Into<Action>) -> Outcome {
+        self.send_with(id, action, |_| {})
+    }
+
+    pub fn send_with(
+        &mut self,
+        id: CommandId,
+        action: impl Into<Action>,
+        adjust: impl FnOnce(&mut Command),
+    ) -> Outcome {
         let replica = &mut self.replica;
         self.now_ms += 1_000;
-        let command = Command::new(id, KeyOrigin::Client, replica.catalogue.applied(), action.into());
+        let mut command = Command::new(id, KeyOrigin::Client, replica.catalogue.applied(), action.into());
+        adjust(&mut command);
         let outcome = replica.apply(self.now_ms, &[command]).answers.remove(0).outcome;
         replica.catalogue = replica.store.restore_verified(replica.limits).unwrap();
         outcome
@@ -128,6 +138,12 @@ pub(super) fn buy_ahead(customer: &str, lines: &[(u64, u64)]) -> Action {
 
 pub(super) fn buy_place(id: OrderId) -> Action {
     Action::BuyHoldAhead(HoldPurchase::new(id))
+}
+
+pub(super) fn change_shop(adjust: impl FnOnce(&mut ShopPatch)) -> Action {
+    let mut patch = ShopPatch::default();
+    adjust(&mut patch);
+    Action::ChangeShop(patch)
 }
 
 /// The prices keep their numbers.

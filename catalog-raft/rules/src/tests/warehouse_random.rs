@@ -346,6 +346,7 @@ pub(super) fn run(levels: [Level; 2], opens_at: usize, upgrades_at: usize, entri
         if steps.iter().any(|step| step.0 == RESTORE) {
             for replica in &mut replicas {
                 replica.store.meta = replica.store.meta.restored(level, (at as u128 + 1) << 100);
+                replica.store.meta.is_closed = false;
                 replica.catalogue = replica.store.restore(limits).unwrap();
             }
         }

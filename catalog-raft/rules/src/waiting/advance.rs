@@ -19,11 +19,12 @@ use crate::{
 type Step = fn(&mut Context<'_>, ItemNumber) -> io::Result<bool>;
 
 /// Advances the waiting lists by at most `steps` steps of each kind, so that no log entry takes long. The lists take
-/// turns, so that a long list does not stall the others.
+/// turns, so that a long list does not stall the others. In a closed store, they stand still.
 pub(crate) fn advance(context: &mut Context<'_>, steps: usize) -> io::Result<()> {
     if context.selling.waiting.lists.is_empty() {
         return Ok(());
     }
+    let steps = if context.selling.is_closed { 0 } else { steps };
     pass_time(context, steps);
     context.changes.rewritten().for_each(|item_number| context.selling.waiting.wake(item_number));
     // Each step marks its list as due again, so a list stays due until a log entry finds nothing to do in it.

@@ -39,6 +39,7 @@ pub(crate) fn buy_hold_or_place(context: &mut Context<'_>, purchase: &HoldPurcha
         source: OrderSource::EndedHold,
         erased: customer.is_none(),
         sources: sale.take(context, Free, is_shipped),
+        is_ahead: context.marks_ahead(Supply::Ahead),
         buyer: place.buyer,
         terms: sale.terms,
         skus: place.sku.map(|sku| (item_number, sku)).into_iter().collect(),

@@ -103,7 +103,7 @@ fn make_room(context: &mut Context<'_>) -> Result<(), Outcome> {
 pub(crate) fn open(context: &mut Context<'_>, opening: &Opening) -> Result<Outcome, Stop> {
     let item_number = opening.item_number;
     let time_ms = context.changes.time_ms;
-    let is_due = |at_ms| at_ms <= time_ms && !context.is_list_paused(item_number);
+    let is_due = |at_ms| at_ms <= time_ms && !context.selling.is_closed && !context.is_list_paused(item_number);
     if let Some(profile) = context.view.profiles.get(item_number)
         && profile.opens_at_ms().is_some_and(|at_ms| !opening.if_due || is_due(at_ms))
     {

@@ -215,8 +215,9 @@ impl Gate {
             } else if is_audited
                 || (matches!(access, Access::Buy | Access::ReadById) && self.0.servers_route != Some(path))
             {
-                request.extensions_mut().insert(Author(credential.name()));
                 let lacks = |right| !credential.may(right) && !tokens.anyone_may(right);
+                let author = Author { name: credential.author(), lacks_read: lacks(Right::Read), enters_lost: false };
+                request.extensions_mut().insert(author);
                 let read_and_buy = lacks(Right::Buy) && lacks(Right::Read);
                 request.extensions_mut().insert(Lacks {
                     edit: lacks(Right::Edit),

@@ -26,10 +26,10 @@ pub use self::{
 };
 use crate::text::shown;
 
+pub use catalog_model::owners::OLD;
+
 /// The longest name of a token, in characters.
 const MAX_NAME: usize = 64;
-/// The suffix that [`rotate`] adds to the name of the token that it replaces.
-pub const OLD: &str = ".old";
 /// The text that is left in a token file without tokens, because servers treat an empty file as an accident.
 const NO_TOKENS: &str = "# Tokens are added by catalogctl token add.";
 

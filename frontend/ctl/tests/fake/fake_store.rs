@@ -257,7 +257,8 @@ impl StoreState {
     /// Applies many copies of a command of the token `by`.
     pub fn apply_many(&mut self, count: usize, by: &str, action: &Action) {
         let revision = self.store.catalogue().applied();
-        let command = |_| Author(Some(by.into())).command(&Key::made(), revision, action.clone());
+        let command =
+            |_| Author { name: Some(by.into()), ..Author::default() }.command(&Key::made(), revision, action.clone());
         let applied = self.store.submit(self.time_ms, (0..count).map(command).collect());
         assert!(applied.answers.iter().all(|answer| answer.outcome.took_effect()));
     }

@@ -96,7 +96,7 @@ impl Outcome {
             Self::Shipped(_) | Self::Transferred(_) | Self::WarehouseCounted(_) | Self::WebhookChanged(_) => Stored::Loaded(0),
             Self::Reported(_) | Self::Refunded(_) => Stored::Loaded(0),
             Self::HoldsReleased(_) => Stored::Released,
-            Self::BasketRefused(_) | Self::Blocked(_) => Stored::Invalid,
+            Self::BasketRefused(_) | Self::Blocked(_) | Self::Closed(_) | Self::NotOwner(_) => Stored::Invalid,
             Self::Annotated(annotated) => annotated.outcome.into_stored(form),
             // No action that has a stored encoding can produce these outcomes.
             Self::UpgradeRequired { .. }
