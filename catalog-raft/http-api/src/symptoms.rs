@@ -78,8 +78,6 @@ pub struct Unready {
     pub why: String,
     /// The replica's own symptoms, all of which `why` mentions.
     pub findings: Vec<Finding>,
-    /// Whether the request timed out, in which case the server may still be serving others.
-    pub is_silent: bool,
 }
 
 impl Unready {
@@ -100,7 +98,7 @@ impl Unready {
         let why = if why.is_empty() { "not ready" } else { why }.to_owned();
         let state = [STARTING, STALLED, SICK, HALTED, UNREADY].into_iter().find(|known| document["state"] == *known);
         let findings = Deserialize::deserialize(&document["findings"]).unwrap_or_default();
-        Self { state, why, findings, is_silent: false }
+        Self { state, why, findings }
     }
 }
 

@@ -1,37 +1,39 @@
 //! Explains why the cluster cannot take orders, and which servers to start.
 
+pub mod sighting;
+
 use std::net::{IpAddr, SocketAddr};
 
 use cluster_config::hint::{TOOL, unit};
+use http_api::symptoms::{Finding, HALTED};
 
-#[derive(Debug, Clone, Copy)]
-pub struct Server<'a> {
-    /// The server's name in the layout, such as `catalog-2`, `order-1` or `frontend-1`.
-    pub name: &'a str,
-    /// The server's address, as `host:port`.
-    pub address: &'a str,
-    /// Whether the server responds, even if only with an error.
-    pub answers: bool,
-    /// Whether the server is a replica that has halted because it cannot apply a log entry.
-    pub has_halted: bool,
-    /// Whether the server has itself said that it is ready.
-    pub is_ready: bool,
-    /// Whether a request to the server timed out, and nothing else shows that the server is down. It may still serve
-    /// the connections that it has, or machines that are on another network.
-    pub is_silent: bool,
+use self::sighting::{Sighting, is_led};
+
+/// The code of a replica's finding that the store is closed.
+pub const STORE_CLOSED: &str = "store_closed";
+/// How to reopen a closed store.
+pub const REOPEN: &str = "work through \"After a restore\" in docs/operations/backup.md, then run catalogctl reopen";
+
+/// Whether the store is closed according to the most advanced of `replicas`, each with its applied revision and its
+/// findings. The others may not have applied the reopening yet.
+pub fn is_closed<'a>(replicas: impl IntoIterator<Item = (u64, &'a [Finding])>) -> bool {
+    let newest = replicas.into_iter().max_by_key(|(applied, _)| *applied);
+    newest.is_some_and(|(_, findings)| findings.iter().any(|finding| finding.code == STORE_CLOSED))
 }
 
-/// Explains why nothing can be bought and what to do, or that this is unknown. Returns `None` if orders work. `is_led`
-/// is whether a majority of the replicas agrees on a leader. `is_installed` is whether the servers run as systemd
-/// services, even on loopback.
-pub fn explain(servers: &[Server<'_>], is_led: bool, is_installed: bool) -> Option<String> {
-    let of_kind = |kind| Vec::from_iter(servers.iter().filter(|server| server.name.starts_with(kind)).copied());
+/// Explains why nothing can be bought and what to do, or that this is unknown. Returns `None` if orders work.
+/// `is_installed` is whether the servers run as systemd services, even on loopback.
+pub fn explain(servers: &[Sighting], is_closed: bool, is_installed: bool) -> Option<String> {
+    let closed = || format!("nothing can be bought: the store is closed after a restore; {REOPEN}");
+    explain_servers(servers, is_installed).or_else(|| is_closed.then(closed))
+}
+
+fn explain_servers(servers: &[Sighting], is_installed: bool) -> Option<String> {
+    let of_kind = |kind| Vec::from_iter(servers.iter().filter(|server| server.node.starts_with(kind)));
     let catalogs = of_kind("catalog-");
     let orders = of_kind("order-");
-    let fronts = of_kind("frontend-");
-    // A replica or front end is ready only if a leader has a majority, even a leader that does not respond here.
-    let is_led = is_led || (silent(&catalogs).is_some() && catalogs.iter().chain(&fronts).any(|it| it.is_ready));
-    let is_confirmed = fronts.iter().any(|front| front.answers && !front.is_silent);
+    let is_led = is_led(servers);
+    let is_confirmed = of_kind("frontend-").iter().any(|front| front.answers() && !front.is_unconfirmed());
     if !is_led
         && !is_confirmed
         && let Some(unknown) = silent(&catalogs)
@@ -41,7 +43,7 @@ pub fn explain(servers: &[Server<'_>], is_led: bool, is_installed: bool) -> Opti
     let all = catalogs.len();
     let needed = catalogs.len() / 2 + 1;
     let lost = down(&catalogs);
-    let halted = catalogs.iter().filter(|server| server.has_halted).count();
+    let halted = catalogs.iter().filter(|server| server.state() == HALTED).count();
     if !is_led && halted > 0 && all - halted < needed {
         return Some(format!(
             "nothing can be bought: {halted} of {all} catalogs cannot apply a log entry, and {needed} must run; the \
@@ -71,28 +73,29 @@ pub fn explain(servers: &[Server<'_>], is_led: bool, is_installed: bool) -> Opti
 }
 
 /// If some of `servers` are silent, says that the state of the store is unknown because of them.
-fn silent(servers: &[Server<'_>]) -> Option<String> {
-    let names = Vec::from_iter(servers.iter().filter(|server| server.is_silent).map(|server| server.name)).join(", ");
+fn silent(servers: &[&Sighting]) -> Option<String> {
+    let names =
+        Vec::from_iter(servers.iter().filter(|server| server.is_unconfirmed()).map(|server| &*server.node)).join(", ");
     (!names.is_empty()).then(|| {
         format!("cannot tell whether orders work: no response from {names}; check their machines, logs and firewalls")
     })
 }
 
-fn down<'a>(of: &[Server<'a>]) -> Vec<Server<'a>> {
-    of.iter().filter(|server| !server.answers).copied().collect()
+fn down<'a>(of: &[&'a Sighting]) -> Vec<&'a Sighting> {
+    of.iter().filter(|server| !server.answers()).copied().collect()
 }
 
 /// Returns the advice on how to start the servers in `down`.
-pub fn start(down: &[Server<'_>], is_installed: bool) -> String {
-    let names = Vec::from_iter(down.iter().map(|server| server.name)).join(", ");
-    let Some(elsewhere) = down.iter().find(|server| !is_here(server.address)) else {
-        let units: Vec<_> = down.iter().map(|server| unit(server.name)).collect();
+pub fn start(down: &[&Sighting], is_installed: bool) -> String {
+    let names = Vec::from_iter(down.iter().map(|server| &*server.node)).join(", ");
+    let Some(elsewhere) = down.iter().find(|server| !is_here(&server.address)) else {
+        let units: Vec<_> = down.iter().map(|server| unit(&server.node)).collect();
         let command = if is_installed { format!("systemctl start {}", units.join(" ")) } else { format!("{TOOL} up") };
         return format!("{command} starts {names}");
     };
     format!(
         "start {names} on their own machines, with systemd as in `systemctl start {}` at {}",
-        unit(elsewhere.name),
+        unit(&elsewhere.node),
         elsewhere.address
     )
 }
@@ -105,21 +108,42 @@ fn is_here(address: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use http_api::symptoms::{UNREADY, Unready};
 
-    /// Servers at `host`. Those whose name ends in `!` are down, with `?` they have halted, with `~` they are silent,
-    /// and with `+` ready.
-    fn told(names: &str, host: &str, is_led: bool) -> Option<String> {
-        let address = format!("{host}:1");
-        let server = |name: &'static str| Server {
-            name: name.trim_end_matches(['!', '?', '~', '+']),
-            address: &address,
-            answers: !name.ends_with(['!', '~']),
-            has_halted: name.ends_with('?'),
-            is_ready: name.ends_with('+'),
-            is_silent: name.ends_with('~'),
+    use super::{
+        sighting::{Reply, View},
+        *,
+    };
+
+    /// Servers at `host`. One whose name ends in `!` is down, with `?` it has halted, with `~` it is silent, and with
+    /// `^` only a front end reaches it. With `+` it is ready but its status is late. The others respond, and are ready
+    /// if `is_led`, in which case the replicas agree on a leader.
+    fn sight(names: &str, host: &str, is_led: bool) -> Vec<Sighting> {
+        let server = |name: &str| {
+            let node = name.trim_end_matches(['!', '?', '~', '^', '+']);
+            let mark = &name[node.len()..];
+            let reply = match mark {
+                "!" => Reply::Failed("not listening".into()),
+                "?" => Reply::Unready(Unready::new(HALTED, "a bug")),
+                "~" | "^" => Reply::TimedOut,
+                "" if !is_led => Reply::Unready(Unready::new(UNREADY, "no leader")),
+                _ => Reply::Ready,
+            };
+            let role = if is_led && node == "catalog-1" { "leader" } else { "follower" };
+            Sighting {
+                node: node.to_owned(),
+                address: format!("{host}:1"),
+                reply,
+                view: (mark == "^").then(|| View { active: true, ..View::default() }),
+                raft: (mark.is_empty() && node.starts_with("catalog-")).then(|| (role.to_owned(), 1)),
+                runs: false,
+            }
         };
-        explain(&names.to_owned().leak().split(' ').map(server).collect::<Vec<_>>(), is_led, false)
+        names.split(' ').map(server).collect()
+    }
+
+    fn told(names: &str, host: &str, is_led: bool) -> Option<String> {
+        explain(&sight(names, host, is_led), false, false)
     }
 
     #[test]
@@ -127,11 +151,32 @@ mod tests {
         let told = |names, is_led| told(names, "10.1.0.11", is_led).unwrap_or_default();
         assert_eq!(told("catalog-1~ catalog-2+ catalog-3+ order-1 frontend-1", false), "");
         assert_eq!(told("catalog-1~ catalog-2~ catalog-3~ order-1 frontend-1+", false), "");
+        assert_eq!(told("catalog-1^ catalog-2^ catalog-3^ order-1^ frontend-1+", false), "");
+        assert_eq!(told("catalog-1+ catalog-2+ catalog-3+ order-1+ frontend-1+", false), "", "only statuses are late");
         let unknown = told("catalog-1~ catalog-2~ catalog-3 order-1 frontend-1~", false);
         assert!(unknown.starts_with("cannot tell whether orders work: no response from catalog-1, catalog-2;"));
-        assert!(told("catalog-1+ order-1! order-2~ frontend-1+", true).contains("no response from order-2;"));
+        assert!(told("catalog-1 order-1! order-2~ frontend-1", true).contains("no response from order-2;"));
         let confirmed = told("catalog-1~ catalog-2~ catalog-3 order-1 frontend-1", false);
         assert!(confirmed.starts_with("nothing can be bought: 2 of 3 catalogs are down"), "{confirmed}");
+    }
+
+    #[test]
+    fn a_late_server_is_down_only_if_the_front_ends_do_not_reach_it() {
+        let state = |active: Option<bool>, runs| {
+            let view = active.map(|active| View { active, ..View::default() });
+            Sighting { reply: Reply::TimedOut, view, runs, ..Sighting::default() }.state()
+        };
+        assert_eq!([state(None, false), state(Some(true), false), state(Some(false), false)], ["silent", "up", "down"]);
+        assert_eq!(state(Some(false), true), "unready");
+    }
+
+    #[test]
+    fn a_closed_store_is_an_outage_until_its_most_advanced_replica_has_reopened() {
+        let closed = [Finding::new(STORE_CLOSED, "catalog-1", "closed")];
+        assert!(is_closed([(0, &[][..]), (7, &closed[..])]));
+        assert!(!is_closed([(8, &[][..]), (7, &closed[..])]));
+        let told = explain(&sight("catalog-1 order-1 frontend-1", "127.0.0.1", true), true, false).expect("closed");
+        assert!(told.starts_with("nothing can be bought: the store is closed") && told.ends_with("catalogctl reopen"));
     }
 
     #[test]
@@ -165,14 +210,10 @@ mod tests {
         let elsewhere =
             told("catalog-1! catalog-2! catalog-3 order-1 frontend-1", "10.1.0.11", false).expect("no quorum");
         assert!(elsewhere.contains("`systemctl start catalog-raft@1` at 10.1.0.11:1"), "{elsewhere}");
-        let down = ["catalog-4", "order-1"].map(|name| Server {
-            name,
-            address: "127.0.0.1:1",
-            answers: false,
-            has_halted: false,
-            is_ready: false,
-            is_silent: false,
-        });
-        assert_eq!(start(&down, true), "systemctl start catalog-raft@4 order@1 starts catalog-4, order-1");
+        let down = sight("catalog-4! order-1!", here, false);
+        assert_eq!(
+            start(&[&down[0], &down[1]], true),
+            "systemctl start catalog-raft@4 order@1 starts catalog-4, order-1"
+        );
     }
 }

@@ -16,6 +16,7 @@ use tokio::time::timeout;
 
 use crate::{
     http_client::{self, Answer},
+    outage::sighting::{Reply, View, merge_views},
     security::transport,
 };
 
@@ -77,44 +78,63 @@ async fn ask(layout: &Layout, node: &str, path: &str, time_limit: Duration) -> a
 }
 
 pub async fn ready(layout: &Layout, node: &str) -> Result<(), Unready> {
-    succeeds(layout, node, "/readyz").await
+    readiness(layout, node).await.into_result()
+}
+
+pub async fn readiness(layout: &Layout, node: &str) -> Reply {
+    reply(layout, node, "/readyz").await
 }
 
 /// Checks that the replica `node` can serve searches, which after a start takes longer than for other requests.
 pub async fn search_ready(layout: &Layout, node: &str) -> Result<(), Unready> {
-    succeeds(layout, node, "/v1/items?topic=any&limit=1").await
+    reply(layout, node, "/v1/items?topic=any&limit=1").await.into_result()
 }
 
-async fn succeeds(layout: &Layout, node: &str, path: &str) -> Result<(), Unready> {
+async fn reply(layout: &Layout, node: &str, path: &str) -> Reply {
     match ask(layout, node, path, READY_TIMEOUT).await {
-        Ok(Some(answer)) if answer.status.is_success() => Ok(()),
+        Ok(Some(answer)) if answer.status.is_success() => Reply::Ready,
         // With `[roles]` but without TLS this program cannot authenticate, so a 401 counts as ready.
-        Ok(Some(answer)) if answer.status == StatusCode::UNAUTHORIZED => Ok(()),
-        Ok(Some(answer)) => Err(Unready::parse(answer.text.as_bytes())),
-        Ok(None) => Err(Unready { is_silent: true, .."no answer yet".into() }),
+        Ok(Some(answer)) if answer.status == StatusCode::UNAUTHORIZED => Reply::Ready,
+        Ok(Some(answer)) => Reply::Unready(Unready::parse(answer.text.as_bytes())),
+        Ok(None) => Reply::TimedOut,
         Err(error)
             if error.is::<hyper::Error>() || error.downcast_ref().is_some_and(|error| !is_certificate_error(error)) =>
         {
-            Err("not listening yet".into())
+            Reply::Failed("not listening yet".into())
         }
-        Err(error) => Err(format!("{error:#}").into()),
+        Err(error) => Reply::Failed(format!("{error:#}")),
     }
 }
 
 /// The status of the replica `node`, or `None` if it does not respond.
 pub async fn status(layout: &Layout, node: &str) -> Option<Status> {
-    get_json(layout, node, "/v1/status").await
+    get_json(layout, node, "/v1/status", STATUS_TIMEOUT).await
+}
+
+/// Like [`status`], but waits as long as for a readiness request, for callers that do not ask again.
+pub async fn patient_status(layout: &Layout, node: &str) -> Option<Status> {
+    get_json(layout, node, "/v1/status", READY_TIMEOUT).await
+}
+
+/// What the layout's front ends report about the servers, by name. Front ends for which `may_answer` is false are not
+/// queried.
+pub async fn views(layout: &Layout, may_answer: impl Fn(&str) -> bool) -> BTreeMap<String, View> {
+    let fronts = layout.frontends.iter().filter(|front| may_answer(&front.name));
+    let requests = fronts.map(|front| async {
+        Some((front.address.as_str(), get_json(layout, &front.name, "/v1/cluster", READY_TIMEOUT).await?))
+    });
+    merge_views(join_all(requests).await.into_iter().flatten())
 }
 
 /// Fetches and parses the JSON at `path` on `node`. Returns `None` on any error or timeout.
-async fn get_json<T: DeserializeOwned>(layout: &Layout, node: &str, path: &str) -> Option<T> {
-    let answer = ask(layout, node, path, STATUS_TIMEOUT).await.ok()??;
+async fn get_json<T: DeserializeOwned>(layout: &Layout, node: &str, path: &str, time_limit: Duration) -> Option<T> {
+    let answer = ask(layout, node, path, time_limit).await.ok()??;
     if answer.status.is_success() { serde_json::from_str(&answer.text).ok() } else { None }
 }
 
 /// The names of the replicas that the front end `node` knows of, or `None` if it does not respond.
 pub async fn catalogs_seen_by(layout: &Layout, node: &str) -> Option<BTreeSet<String>> {
-    let cluster: serde_json::Value = get_json(layout, node, "/v1/cluster").await?;
+    let cluster: serde_json::Value = get_json(layout, node, "/v1/cluster", STATUS_TIMEOUT).await?;
     let catalogs = cluster.get("catalogs")?.as_array()?.iter();
     catalogs.map(|catalog| catalog.get("node")?.as_str().map(str::to_owned)).collect()
 }

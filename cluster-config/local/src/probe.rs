@@ -2,7 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use local_cluster::launch::Cluster;
+use cluster_config::hint::{NODE, TOOL};
+use futures::future::join_all;
+use local_cluster::launch::{Cluster, State};
+use server_kit::outage::{
+    self,
+    sighting::{Reply, Sighting},
+};
 pub use server_kit::{
     http_client::Answer,
     probe::{Status, agreed_leader, catalogs_seen_by, get, leader, ready, search_ready, status},
@@ -11,4 +17,52 @@ pub use server_kit::{
 /// The status of each replica that responds. Skips replicas known to be down or paused, which would only time out.
 pub async fn statuses(cluster: &Cluster) -> BTreeMap<String, Status> {
     server_kit::probe::statuses(&cluster.layout, |node| cluster.may_answer(node)).await
+}
+
+/// Asks `node` whether it is ready, unless it is known to be down or paused.
+pub async fn readiness(cluster: &Cluster, node: &str) -> Reply {
+    match cluster.process(node).and_then(|process| process.state()) {
+        None if cluster.is_local(node) => Reply::Failed("not running".into()),
+        Some(State::Paused) => Reply::Failed(format!("paused; run {TOOL} resume {NODE}{node}")),
+        _ => server_kit::probe::readiness(&cluster.layout, node).await,
+    }
+}
+
+/// All that the servers and their processes tell about the cluster at one moment.
+#[derive(Debug)]
+pub struct Survey {
+    /// All nodes, in the order of [`Cluster::nodes`].
+    pub sightings: Vec<Sighting>,
+    pub statuses: BTreeMap<String, Status>,
+}
+
+impl Survey {
+    pub async fn of(cluster: &Cluster) -> Self {
+        let layout = &cluster.layout;
+        let nodes = cluster.nodes();
+        let replicas = layout.catalogs.iter().filter(|node| cluster.may_answer(&node.name));
+        let statuses = replicas
+            .map(async |node| Some((node.name.clone(), server_kit::probe::patient_status(layout, &node.name).await?)));
+        let (replies, statuses, mut views) = tokio::join!(
+            join_all(nodes.iter().map(|node| readiness(cluster, node))),
+            join_all(statuses),
+            server_kit::probe::views(layout, |node| cluster.may_answer(node)),
+        );
+        let statuses = BTreeMap::from_iter(statuses.into_iter().flatten());
+        let sightings = nodes.into_iter().zip(replies).map(|(node, reply)| Sighting {
+            address: cluster.address(&node).unwrap_or_default().to_owned(),
+            // No firewall is in the way of a local process, so a failed connection outweighs a front end's report.
+            view: views.remove(&node).filter(|_| reply == Reply::TimedOut || !cluster.is_local(&node)),
+            raft: statuses.get(&node).map(|status| (status.role.clone(), status.term)),
+            runs: cluster.process(&node).and_then(|process| process.state()) == Some(State::Running),
+            reply,
+            node,
+        });
+        Self { sightings: sightings.collect(), statuses }
+    }
+
+    /// Whether the store is closed after a restore.
+    pub fn is_closed(&self) -> bool {
+        outage::is_closed(self.statuses.values().map(|status| (status.applied, &status.findings[..])))
+    }
 }

@@ -9,10 +9,10 @@ use std::{
 };
 
 use anyhow::bail;
-use cluster_config::hint::{NODE, TOOL};
+use cluster_config::hint::TOOL;
 use futures::future::join_all;
 use http_api::symptoms::{HALTED, Unready};
-use local_cluster::launch::{Cluster, State};
+use local_cluster::launch::Cluster;
 use server_kit::say;
 
 use crate::probe::{self, Status, agreed_leader};
@@ -94,11 +94,7 @@ pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
 /// The nodes that do not serve yet, each with the reason.
 pub async fn missing(cluster: &Cluster, nodes: &[String]) -> BTreeMap<String, Unready> {
     let checks = nodes.iter().map(|node| async move {
-        let why = match cluster.process(node).and_then(|process| process.state()) {
-            None if cluster.is_local(node) => "not running".into(),
-            Some(State::Paused) => format!("paused; run {TOOL} resume {NODE}{node}").into(),
-            _ => probe::ready(&cluster.layout, node).await.err()?,
-        };
+        let why = probe::readiness(cluster, node).await.into_result().err()?;
         Some((node.clone(), why))
     });
     let mut missing: BTreeMap<String, Unready> = join_all(checks).await.into_iter().flatten().collect();

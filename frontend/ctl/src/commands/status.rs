@@ -12,12 +12,15 @@ use std::{
 
 use cluster_config::{hint::TOOL, layout::is_loopback};
 use futures::future::join_all;
-use http_api::symptoms::{HALTED, diagnose, is_unready};
+use http_api::symptoms::{diagnose, is_unready};
 use installer::bundle;
 use server_kit::{
     archive_status::ArchiveStatus,
     failed_entry::blocked_line,
-    outage,
+    outage::{
+        self, STORE_CLOSED,
+        sighting::{indirect_line, is_electing},
+    },
     security::{
         inspect,
         report::{self, Report},
@@ -30,8 +33,7 @@ use self::{
     evidence::Evidence,
     findings::Verdict,
     servers::{
-        Contact, LastBackup, QUICK, Replica, Server, answers, disagreement, findings, is_electing, is_led, look,
-        reported,
+        LastBackup, QUICK, Replica, Server, answers, disagreement, findings, is_closed, look, reported, sightings,
     },
 };
 use super::Tools;
@@ -49,7 +51,7 @@ pub async fn status(tools: &mut Tools, watch: bool, only_verdict: bool) -> Resul
     loop {
         let began = Instant::now();
         let mut servers = look(tools).await;
-        while !watch && is_electing(&servers) && began.elapsed() < ELECTION.0 {
+        while !watch && is_electing(&sightings(&servers)) && began.elapsed() < ELECTION.0 {
             sleep(ELECTION.1).await;
             servers = look(tools).await;
         }
@@ -80,7 +82,7 @@ pub async fn status(tools: &mut Tools, watch: bool, only_verdict: bool) -> Resul
                 tools.out.line(verdict)?;
             }
         }
-        let outage = outage(tools, &servers);
+        let outage = outage(tools, &servers).await;
         if !watch {
             break outage.map_or(Ok(()), |why| Err(Failure::unavailable(why)));
         }
@@ -122,12 +124,17 @@ async fn add_warnings(tools: &Tools, servers: &mut [Server]) -> Vec<String> {
     let mut lines = Vec::from_iter(warnings.iter().map(|warning| warning.text.clone()));
     let findings = findings(servers);
     for (node, finding) in findings.iter().flat_map(|(node, all)| all.iter().map(move |finding| (*node, finding))) {
+        // All replicas report a closed store, and `outage` says it once.
+        if finding.code == STORE_CLOSED {
+            continue;
+        }
         let text = format!("{node}: {finding}");
         lines.extend((!finding.is_symptom()).then(|| text.clone()));
         warnings.push(report::Warning { nodes: vec![node.to_owned()], text });
     }
     let mut sick = diagnose(&findings);
-    sick.retain(|diagnosis| !diagnosis.is_among(servers.iter().filter_map(|server| server.unready.as_ref())));
+    let unready = Vec::from_iter(servers.iter().filter_map(|server| server.sighting.unready()));
+    sick.retain(|diagnosis| !diagnosis.is_among(unready.iter()));
     for server in servers {
         let own = warnings.iter().filter(|warning| warning.nodes.contains(&server.node));
         server.warnings = own.map(|warning| warning.text.clone()).collect();
@@ -155,19 +162,10 @@ async fn check_rights(tools: &Tools) -> Result<(), Failure> {
 }
 
 /// Returns why the store cannot take orders, or `None` if it can.
-fn outage(tools: &Tools, servers: &[Server]) -> Option<String> {
+async fn outage(tools: &Tools, servers: &[Server]) -> Option<String> {
     let name = &tools.store.cluster.name;
     let is_installed = tools.store.cluster.is_installed();
-    let seen = servers.iter().map(|one| outage::Server {
-        name: &one.node,
-        address: &one.address,
-        answers: answers(one),
-        has_halted: one.state == HALTED,
-        is_ready: one.contact == Contact::Responds && one.unready.is_none(),
-        // A front end that is too slow for `/readyz` has still told of the replicas.
-        is_silent: one.contact == Contact::Silent || (one.contact == Contact::ThroughFront && one.replica.is_some()),
-    });
-    let seen: Vec<_> = seen.collect();
+    let seen = sightings(servers);
     if !servers.iter().any(answers) {
         if let Some(layout) = &tools.store.cluster.layout
             && let Some(host) = layout.hosts().find(|host| !is_loopback(host))
@@ -178,10 +176,11 @@ fn outage(tools: &Tools, servers: &[Server]) -> Option<String> {
                  {host} sudo catalogctl status. If they are stopped, cluster-config apply starts them"
             ));
         }
-        let start = if is_installed { outage::start(&seen, true) } else { format!("start it ({TOOL} up)") };
+        let start =
+            if is_installed { outage::start(&Vec::from_iter(&seen), true) } else { format!("start it ({TOOL} up)") };
         return Some(format!("no server of {name} answers: {start}, or name another with -c or --address"));
     }
-    outage::explain(&seen, is_led(servers), is_installed)
+    outage::explain(&seen, is_closed(tools, servers).await, is_installed)
 }
 
 fn print(tools: &mut Tools, servers: &[Server]) -> Result<(), Failure> {
@@ -216,10 +215,8 @@ fn print(tools: &mut Tools, servers: &[Server]) -> Result<(), Failure> {
         let why = server.why.as_deref().unwrap_or("not ready");
         tools.out.line(format_args!("{} does not serve: {why}", server.node))?;
     }
-    let indirect = Vec::from_iter(servers.iter().filter(|it| it.contact == Contact::ThroughFront).map(|it| &*it.node));
-    if !indirect.is_empty() {
-        let names = indirect.join(", ");
-        tools.out.line(format_args!("no response from {names} here: the table has what the front ends report"))?;
+    if let Some(line) = indirect_line(&sightings(servers)) {
+        tools.out.line(line)?;
     }
     if let Some(why) = disagreement(servers) {
         tools.out.line(why)?;

@@ -12,6 +12,7 @@ use installer::bundle;
 use server_kit::{
     archive_status::ArchiveStatus,
     firewall::Firewall,
+    outage::REOPEN,
     security::{reachability::peers_of, report},
     server::settings_digest,
     version,
@@ -21,7 +22,7 @@ use self::connections::{Failed, summarize};
 use super::{
     evidence::Evidence,
     findings::Verdict,
-    servers::{Replica, Server, answers, disagreement, findings, reported},
+    servers::{Replica, Server, answers, disagreement, findings, is_reported_closed, reported},
 };
 
 /// The thresholds of the alerts `CatalogArchiveDrillOverdue` and `CatalogArchiveBehind`.
@@ -35,6 +36,9 @@ pub(super) fn verdict(layout: Option<&Layout>, is_https: bool, servers: &[Server
     let mut verdict = Verdict::default();
     if !is_https {
         verdict.gap("no TLS", "see \"Set up TLS and tokens\" in the manual, or begin with cluster-config init");
+    }
+    if is_reported_closed(servers) {
+        verdict.gap("the store is closed", REOPEN);
     }
     check_archive(&mut verdict, layout, servers);
     // In Kubernetes, an address names a pod or a Service, so it does not show which machine a server runs on.
@@ -153,8 +157,17 @@ fn check_firewalls(verdict: &mut Verdict, layout: &Layout, evidence: &Evidence) 
     }
 }
 
+fn archive_status(servers: &[Server]) -> Option<&ArchiveStatus> {
+    ArchiveStatus::of_group(reported(servers).filter_map(|said| said.archive.as_ref()))
+}
+
+/// Whether the archiver may still be starting the history of a new or restored store.
+fn is_beginning(archive: &ArchiveStatus) -> bool {
+    archive.revision.unwrap_or(0) == 0 && archive.problem.is_none() && archive.lag_seconds < MAX_LAG_SECONDS
+}
+
 fn check_archive(verdict: &mut Verdict, layout: Option<&Layout>, servers: &[Server]) {
-    let Some(archive) = ArchiveStatus::of_group(reported(servers).filter_map(|said| said.archive.as_ref())) else {
+    let Some(archive) = archive_status(servers) else {
         return if reported(servers).next().is_none() && layout.is_none_or(|layout| layout.archive.is_some()) {
             verdict.skip("the archive", "run this where the client ports of the replicas can be reached")
         } else {
@@ -163,7 +176,12 @@ fn check_archive(verdict: &mut Verdict, layout: Option<&Layout>, servers: &[Serv
     };
     let is_silent = archive.reported_seconds_ago.is_some_and(|ago| ago >= MAX_LAG_SECONDS);
     let is_behind = archive.revision.unwrap_or(0) == 0 || archive.lag_seconds >= MAX_LAG_SECONDS;
-    if is_silent || is_behind || archive.problem.is_some() {
+    if is_beginning(archive) {
+        verdict.gap(
+            "the archive has no base of this store yet",
+            "that is normal just after a start or a restore, so look again in a minute, and then see the archiver's log",
+        );
+    } else if is_silent || is_behind || archive.problem.is_some() {
         verdict.gap("the archive is not kept up to date", "see catalogctl archive status, and the archiver's log");
     }
 }
@@ -195,7 +213,7 @@ fn check_archivers(
             let machine =
                 if from.is_loopback() { bundle::host_of(layout, &replica.node).to_owned() } else { from.to_string() };
             if (&standing.url, &standing.keys) == (&archive.url.to_string(), &keys) {
-                check_archiver(verdict, &machine, standing);
+                check_archiver(verdict, &machine, standing, archive_status(servers).is_some_and(is_beginning));
             } else {
                 verdict.gap(format!("the archiver on {machine} has another `url` or other `recipients`"), APPLY);
             }
@@ -210,7 +228,7 @@ fn check_archivers(
     }
 }
 
-fn check_archiver(verdict: &mut Verdict, machine: &str, standing: &Standing) {
+fn check_archiver(verdict: &mut Verdict, machine: &str, standing: &Standing, is_beginning: bool) {
     let archiver = format!("the archiver on {machine}");
     if standing.checked_ms_ago.is_none() {
         return verdict.skip(
@@ -229,6 +247,10 @@ fn check_archiver(verdict: &mut Verdict, machine: &str, standing: &Standing) {
             format!("{archiver} cannot archive ({problem})"),
             "correct archive.env or the mount, and run cluster-config apply",
         );
+    }
+    // A history that is only beginning has neither a heartbeat nor anything to drill.
+    if is_beginning {
+        return;
     }
     if standing.heartbeat_ms_ago.is_none_or(|ms| ms / 1000 >= MAX_LAG_SECONDS) {
         verdict.gap(

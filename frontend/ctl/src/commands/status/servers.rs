@@ -4,61 +4,23 @@ use std::{collections::BTreeMap, time::Duration};
 
 use catalog_model::protocol::DIFFERS;
 use futures::future::join_all;
-use http_api::symptoms::{Finding, HALTED, UNREADY, Unready};
+use http_api::symptoms::{Finding, Unready};
 use reqwest::Client;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use server_kit::{
     agreement::{self, ReplicaState},
     archive_status::ArchiveStatus,
     failed_entry::FailedEntry,
+    outage::{
+        self,
+        sighting::{Reply, Sighting, View, merge_views},
+    },
 };
 
 use crate::commands::Tools;
 
 /// Timeout for one status request to a server.
 pub(super) const QUICK: Duration = Duration::from_secs(1);
-
-/// The parts of a front end's `GET /v1/cluster` that are needed here.
-#[derive(Debug, Default, Deserialize)]
-struct ClusterView {
-    frontend: FrontView,
-    catalogs: Vec<ServerView>,
-    orders: Vec<ServerView>,
-}
-
-#[derive(Debug, Default, Deserialize)]
-struct FrontView {
-    node: String,
-}
-
-/// A server, as a front end reports it.
-#[derive(Debug, Clone, Default, Deserialize)]
-struct ServerView {
-    node: String,
-    address: String,
-    active: bool,
-    role: Option<String>,
-    term: Option<u64>,
-    applied: Option<u64>,
-    #[serde(default)]
-    halted: bool,
-    why: Option<String>,
-    /// Whether the server is known only from the layout, because no front end has reported on it.
-    #[serde(skip)]
-    is_unseen: bool,
-}
-
-/// What came of catalogctl's own request to a server.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Contact {
-    Responds,
-    /// The server does not respond here, but a front end reaches it.
-    ThroughFront,
-    /// The request timed out, and no front end has reported on the server.
-    Silent,
-    /// The connection failed, or the front ends do not reach the server either.
-    Failed,
-}
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Status {
@@ -98,17 +60,13 @@ pub(super) struct LastBackup {
 #[derive(Debug, Serialize)]
 pub(super) struct Server {
     pub node: String,
-    /// `up` or `down`, or, for a server that responds but does not serve requests: `starting`, `stalled`, `sick`,
-    /// `halted` or `unready`.
+    /// See [`Sighting::state`].
     pub state: &'static str,
     pub address: String,
     /// Why the server does not serve requests, if it gives a reason.
     pub why: Option<String>,
-    /// The response of `/readyz`, if it was an error.
     #[serde(skip)]
-    pub unready: Option<Unready>,
-    #[serde(skip)]
-    pub contact: Contact,
+    pub sighting: Sighting,
     /// The number of the leader's log entries that this replica has not applied yet.
     pub lag: Option<u64>,
     /// Warnings about the server's certificates, tokens, roles, clock or snapshots.
@@ -134,46 +92,30 @@ pub(super) enum Replica {
 pub(super) async fn look(tools: &Tools) -> Vec<Server> {
     let http = tools.store.client();
     let asked = &tools.store.cluster;
-    let clusters = join_all(asked.fronts.iter().map(|front| get::<ClusterView>(http, front, "/v1/cluster"))).await;
-    let mut catalogs: BTreeMap<String, ServerView> = BTreeMap::new();
-    let mut orders = BTreeMap::new();
-    let mut fronts = BTreeMap::new();
-    let not_seen = |node: &str, address: &str| ServerView {
-        node: node.to_owned(),
-        address: address.to_owned(),
-        is_unseen: true,
-        ..ServerView::default()
-    };
-    if let Some(layout) = &asked.layout {
-        catalogs.extend(layout.catalogs.iter().map(|node| (node.name.clone(), not_seen(&node.name, &node.client))));
-        orders.extend(layout.orders.iter().map(|node| (node.name.clone(), not_seen(&node.name, &node.address))));
-        fronts.extend(layout.frontends.iter().map(|node| (node.name.clone(), not_seen(&node.name, &node.address))));
-    }
-    for (address, cluster) in asked.fronts.iter().zip(clusters) {
-        let address = address.trim_start_matches("http://").trim_start_matches("https://");
-        let Some(cluster) = cluster else {
-            if asked.layout.is_none() {
-                fronts.insert(address.to_owned(), not_seen(address, address));
-            }
-            continue;
-        };
-        let front = ServerView { active: true, ..not_seen(&cluster.frontend.node, address) };
-        fronts.insert(cluster.frontend.node, front);
-        // A server is up if any front end reaches it.
-        for (known, seen) in [(&mut catalogs, cluster.catalogs), (&mut orders, cluster.orders)] {
-            for seen in seen {
-                let before = known.entry(seen.node.clone()).or_default();
-                if seen.active || seen.halted || before.node.is_empty() {
-                    *before = seen;
-                }
-                before.is_unseen = false;
-            }
+    let fronts = asked.fronts.iter().map(|front| async move {
+        let address = front.trim_start_matches("http://").trim_start_matches("https://");
+        (address, get(http, front, "/v1/cluster").await)
+    });
+    let mut addresses = BTreeMap::new();
+    let mut reports = Vec::new();
+    for (address, report) in join_all(fronts).await {
+        match report {
+            Some(report) => reports.push((address, report)),
+            None if asked.layout.is_none() => drop(addresses.insert(address, address)),
+            None => {}
         }
     }
-    let catalogs = join_all(catalogs.into_values().map(|seen| replica(http, asked.scheme(), seen)));
-    let others =
-        join_all(orders.into_values().chain(fronts.into_values()).map(|seen| server(http, asked.scheme(), seen)));
-    let (mut servers, others) = tokio::join!(catalogs, others);
+    let views = merge_views(reports);
+    addresses.extend(asked.layout.iter().flat_map(|layout| layout.http_addresses()));
+    for view in views.values() {
+        if view.active || view.halted || !addresses.contains_key(view.node.as_str()) {
+            addresses.insert(&view.node, &view.address);
+        }
+    }
+    let asked =
+        addresses.into_iter().map(|(node, address)| server(http, asked.scheme(), node, address, views.get(node)));
+    let mut servers = join_all(asked).await;
+    servers.sort_by_key(|server| (!server.node.starts_with("catalog-"), !server.node.starts_with("order-")));
     let last = leader(&servers).map(|leads| leads.last_log);
     for server in &mut servers {
         let applied = match &server.replica {
@@ -183,43 +125,58 @@ pub(super) async fn look(tools: &Tools) -> Vec<Server> {
         };
         server.lag = last.zip(applied).map(|(last, applied)| last.saturating_sub(applied));
     }
-    servers.extend(others);
     servers
 }
 
-async fn replica(http: &Client, scheme: &str, seen: ServerView) -> Server {
-    let front = format!("{scheme}://{}", seen.address);
-    let (said, server) =
-        tokio::join!(get::<Box<Status>>(http, &front, "/v1/status"), server(http, scheme, seen.clone()));
-    let ServerView { active, role, term, applied, .. } = seen;
-    let seen = Replica::Viewed { role, term, applied };
-    let replica = said.map(Replica::Reported).or(active.then_some(seen));
-    Server { replica, ..server }
+/// Asks one server for its readiness, and a replica also for its status. `view` is what the front ends report.
+async fn server(http: &Client, scheme: &str, node: &str, address: &str, view: Option<&View>) -> Server {
+    let url = format!("{scheme}://{address}");
+    let is_replica = node.starts_with("catalog-");
+    let status = async { if is_replica { get::<Box<Status>>(http, &url, "/v1/status").await } else { None } };
+    let (status, reply) = tokio::join!(status, readiness(http, &url));
+    let sighting = Sighting {
+        node: node.to_owned(),
+        address: address.to_owned(),
+        reply,
+        view: view.cloned(),
+        raft: status.as_ref().map(|status| (status.role.clone(), status.term)),
+        runs: false,
+    };
+    let viewed = sighting.active_view().filter(|_| is_replica);
+    let viewed = viewed.map(|view| Replica::Viewed { role: view.role.clone(), term: view.term, applied: view.applied });
+    Server {
+        node: node.to_owned(),
+        state: sighting.state(),
+        address: address.to_owned(),
+        why: sighting.unready().map(|unready| unready.why),
+        sighting,
+        lag: None,
+        warnings: Vec::new(),
+        replica: status.map(Replica::Reported).or(viewed),
+    }
 }
 
-/// Checks a server's `/readyz`. If the server cannot be reached from this machine, the front ends' view (`seen`) is
-/// used instead.
-async fn server(http: &Client, scheme: &str, seen: ServerView) -> Server {
-    let ServerView { node, address, active, halted, why: reported_why, is_unseen, .. } = seen;
-    let sent = http.get(format!("{scheme}://{address}/readyz")).timeout(QUICK).send().await;
-    let contact = match &sent {
-        Ok(_) => Contact::Responds,
-        Err(_) if active => Contact::ThroughFront,
-        Err(error) if error.is_timeout() && is_unseen => Contact::Silent,
-        Err(_) => Contact::Failed,
-    };
-    let (state, unready) = match sent {
-        Ok(answer) if answer.status().is_success() => ("up", None),
-        Ok(answer) => {
-            let unready = Unready::parse(&answer.bytes().await.unwrap_or_default());
-            (unready.state.unwrap_or(UNREADY), Some(unready))
-        }
-        Err(_) if active => ("up", None),
-        Err(_) if halted => (HALTED, reported_why.map(Unready::from)),
-        Err(_) => ("down", None),
-    };
-    let why = unready.as_ref().map(ToString::to_string);
-    Server { node, state, address, why, unready, contact, lag: None, warnings: Vec::new(), replica: None }
+async fn readiness(http: &Client, url: &str) -> Reply {
+    match http.get(format!("{url}/readyz")).timeout(QUICK).send().await {
+        Ok(answer) if answer.status().is_success() => Reply::Ready,
+        Ok(answer) => Reply::Unready(Unready::parse(&answer.bytes().await.unwrap_or_default())),
+        Err(error) if error.is_timeout() => Reply::TimedOut,
+        Err(error) => Reply::Failed(error.to_string()),
+    }
+}
+
+/// Whether the store is closed after a restore. Asks the front ends if no replica has responded here.
+pub(super) async fn is_closed(tools: &Tools, servers: &[Server]) -> bool {
+    if reported(servers).next().is_some() || !servers.iter().any(answers) {
+        return is_reported_closed(servers);
+    }
+    let fronts = tools.store.cluster.fronts.iter();
+    let shops = join_all(fronts.map(|front| get::<serde_json::Value>(tools.store.client(), front, "/v1/shop"))).await;
+    shops.into_iter().flatten().any(|shop| shop["closed"] == true)
+}
+
+pub(super) fn is_reported_closed(servers: &[Server]) -> bool {
+    outage::is_closed(reported(servers).map(|status| (status.applied, &status.findings[..])))
 }
 
 async fn get<T: DeserializeOwned>(http: &Client, front: &str, path: &str) -> Option<T> {
@@ -248,30 +205,12 @@ fn leader(servers: &[Server]) -> Option<&Status> {
     reported(servers).filter(|status| status.role == "leader").max_by_key(|status| status.term)
 }
 
-/// Whether there is a leader, and a majority of the replicas is in the leader's term. The front ends' reports may be
-/// stale, so they are used only if no replica can be reached directly.
-pub(super) fn is_led(servers: &[Server]) -> bool {
-    let replicas = servers.iter().filter(|server| server.node.starts_with("catalog-"));
-    let can_say = reported(servers).count();
-    let running = replicas.clone().filter(|server| server.state != HALTED);
-    let states = running.filter_map(|server| match server.replica.as_ref()? {
-        Replica::Reported(said) => Some((said.role.as_str(), said.term)),
-        Replica::Viewed { role, term, .. } if can_say == 0 => Some((role.as_deref()?, (*term)?)),
-        Replica::Viewed { .. } => None,
-    });
-    let led = states.clone().filter(|(role, _)| *role == "leader").map(|(_, term)| term).max();
-    led.is_some_and(|led| states.filter(|(_, term)| *term == led).count() > replicas.count() / 2)
+pub(super) fn sightings(servers: &[Server]) -> Vec<Sighting> {
+    servers.iter().map(|server| server.sighting.clone()).collect()
 }
 
 pub(super) fn answers(server: &Server) -> bool {
-    server.state != "down"
-}
-
-/// Whether there is no leader although enough replicas are up to elect one.
-pub(super) fn is_electing(servers: &[Server]) -> bool {
-    let replicas = servers.iter().filter(|server| server.node.starts_with("catalog-"));
-    !is_led(servers)
-        && replicas.clone().filter(|server| answers(server) && server.state != HALTED).count() > replicas.count() / 2
+    server.sighting.answers()
 }
 
 pub(super) fn disagreement(servers: &[Server]) -> Option<String> {

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use http_api::symptoms::{Finding, SYMPTOMS};
-use server_kit::security::report::Report;
-
-use super::{
-    super::servers::{Contact, Status},
-    *,
+use server_kit::{
+    outage::{STORE_CLOSED, sighting::Sighting},
+    security::report::Report,
 };
+
+use super::{super::servers::Status, *};
 
 const THREE: &[&str] = &["a", "b", "c"];
 
@@ -41,8 +41,7 @@ impl Store {
                 replica,
                 state: "up",
                 why: None,
-                unready: None,
-                contact: Contact::Responds,
+                sighting: Sighting::default(),
                 lag: None,
                 warnings: Vec::new(),
             }
@@ -110,6 +109,10 @@ fn each_gap_is_found_alone() {
         (Store::on(THREE, &["a", "a"]), "all front ends on one host"),
         (Store::with_replicas(|_, status| status.archive = None), "no archive"),
         (Store::with_replicas(|_, status| status.archive = Some(silent.clone())), "the archive is not kept up to date"),
+        (
+            Store::with_replicas(|node, it| it.findings = vec![Finding::new(STORE_CLOSED, node, "")]),
+            "the store is closed",
+        ),
         (Store::with_replicas(|node, status| status.state_hash = node.into()), "the replicas' states differ"),
         (Store::with(|it| it.evidence.reports[4].1.orders_public = true), "servers have warnings"),
         (Store::with(|it| it.evidence.reports[1].1.firewall = Some(Firewall::Missing)), "the firewall of b is not"),
@@ -138,6 +141,18 @@ fn each_gap_is_found_alone() {
         let verdict = store.verdict();
         assert!(matches!(&verdict.gaps[..], [only] if only.what.starts_with(gap)), "{gap}: {verdict}");
     }
+}
+
+#[test]
+fn a_history_that_is_only_beginning_blames_no_bucket_and_no_clock() {
+    let verdict = |lag_seconds| {
+        let archive = ArchiveStatus { lag_seconds, ..ArchiveStatus::default() };
+        let mut store = Store::with_replicas(|_, status| status.archive = Some(archive.clone()));
+        store.evidence.archivers[0].1[1].1.heartbeat_ms_ago = None;
+        store.verdict()
+    };
+    assert!(matches!(&verdict(15).gaps[..], [only] if only.what.contains("no base of this store yet")));
+    assert!(verdict(MAX_LAG_SECONDS).to_string().contains("no recent heartbeat"));
 }
 
 #[test]
