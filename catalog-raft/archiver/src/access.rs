@@ -33,11 +33,7 @@ pub(crate) async fn run(archiver: &Archiver) {
     let settings = Standing { url: store.to_string(), keys: recipients.keys().to_string(), ..Standing::default() };
     replicas.standing.replace(Some((settings.clone(), None)));
     // Scheduled checks start once the active archiver has created the archive. Before that, they would find nothing.
-    let is_scheduled = || {
-        let details = replicas.history().into_iter().flat_map(|group| replicas.details(group));
-        let mut archives = details.filter_map(|(_, details)| details.archived);
-        replicas.ticket.get().is_some() && archives.any(|(url, _)| url == settings.url)
-    };
+    let is_scheduled = || replicas.ticket.get().is_some() && was_archived(archiver);
     let publish = |standing: Standing, began| {
         match &standing.problem {
             Some(problem) => warnings.warn("access", format_args!("this archiver cannot archive: {problem}")),
@@ -98,6 +94,11 @@ async fn check(archiver: &Archiver, standing: &mut Standing) -> anyhow::Result<(
     }
     let group = replicas.history().context("no replica of a founded store responds: see catalogctl status")?;
     let id = group.latest_in(&store.histories().await?);
+    // The active archiver takes some seconds to begin the history of a new or restored store, and reports its own
+    // failures. Until then, a missing history says nothing about this machine.
+    if id.is_none() && !was_archived(archiver) {
+        return Ok(());
+    }
     let id = id.with_context(|| format!("{store} has nothing of this store: check this machine's url and mount"))?;
     let history = History::with_bases(store, id).await?;
     let now_ms = replicas.clocks_ms(group).0;
@@ -108,6 +109,12 @@ async fn check(archiver: &Archiver, standing: &mut Standing) -> anyhow::Result<(
     let refused_deletion = store.check_writing(Some(id), uuid::Uuid::new_v4().as_u128()).await?;
     archiver.note_deletion(refused_deletion.as_ref());
     Ok(())
+}
+
+/// Whether a replica has recorded that the store's current history has reached this archiver's archive.
+fn was_archived(Archiver { store, replicas, .. }: &Archiver) -> bool {
+    let details = replicas.history().into_iter().flat_map(|group| replicas.details(group));
+    details.filter_map(|(_, details)| details.archived).any(|(url, _)| url == store.to_string())
 }
 
 fn is_on_own_disk(folder: &Path) -> bool {
