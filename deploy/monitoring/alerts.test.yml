@@ -520,6 +520,22 @@ tests:
         exp_samples:
           - {labels: '{alertname="CatalogHistoryChanged", cluster="bad"}', value: 1}
 
+  - name: a restored store stays closed; a rescue that reopens it, and a replica that is behind, do not count
+    interval: 1m
+    input_series:
+      - {series: 'catalog_store_closed{cluster="bad", instance="a"}', values: 1x9}
+      - {series: 'catalog_is_leader{cluster="bad", instance="a"}', values: 1x9}
+      - {series: 'catalog_store_closed{cluster="good", instance="z"}', values: 1 1 0x7}
+      - {series: 'catalog_is_leader{cluster="good", instance="z"}', values: 1x9}
+      - {series: 'catalog_store_closed{cluster="good", instance="y"}', values: 1x9}
+      - {series: 'catalog_is_leader{cluster="good", instance="y"}', values: 0x9}
+    promql_expr_test:
+      - {eval_time: 1m, exp_samples: [], expr: *firing}
+      - eval_time: 3m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogStoreClosed", cluster="bad"}', value: 1}
+
   - name: stock stays held, and erasure by age is late; a short rush and one wrong clock do not count
     interval: 1m
     input_series:

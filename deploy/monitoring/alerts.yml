@@ -141,6 +141,15 @@ groups:
           summary: "{{ $labels.cluster }} is a new or a restored store, and may lack its earlier orders."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-history-has-changed
 
+      - alert: CatalogStoreClosed
+        # Only the leader is sure to know that the store was reopened. The wait outlasts a rescue, which reopens it.
+        expr: max by (cluster) (catalog_store_closed and catalog_is_leader == 1) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.cluster }} is closed after a restore, and takes no new orders."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-store-is-closed
+
       - alert: CatalogDiskFilling
         expr: predict_linear(catalog_disk_free_bytes[6h], 24 * 3600) < 0
         for: 1h
