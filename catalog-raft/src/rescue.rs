@@ -149,6 +149,7 @@ async fn replay(copy: &Path) -> anyhow::Result<(StateMachine, Examination)> {
         noted: halt::note::read(copy).map(|note| note.entry).filter(|entry| entry.index > applied),
         build: disk::start::read_build(&db)?,
         damage,
+        is_closed: state.is_closed(),
     };
     Ok((machine, found))
 }

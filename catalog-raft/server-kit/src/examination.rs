@@ -23,6 +23,9 @@ pub struct Examination {
     pub build: Option<BuildInUse>,
     /// Why the data folder may lack writes that the replica acknowledged. `None` if no damage was found.
     pub damage: Option<String>,
+    /// Whether the store in this data folder is still closed after an earlier restore.
+    #[serde(default)]
+    pub is_closed: bool,
 }
 
 /// The term and index of a log entry. Ordered as Raft compares logs: the log with the greater last position has all

@@ -29,7 +29,7 @@ use std::{
 use anyhow::{Context, anyhow, bail, ensure};
 use cluster_config::{Layout, layout::edit};
 use rustix::fs::{FlockOperation, flock};
-use server_kit::{output::note, say};
+use server_kit::{outage::REOPEN, output::note, say};
 
 pub use self::rescue::rescue;
 use self::{
@@ -43,7 +43,7 @@ use crate::{
     host,
     machine::{health, package::Package, plan::Start, recovery::Restore},
     ssh::{self, Failure, Sharing},
-    step::messages::{Request, Step},
+    step::messages::{Request, RescueStep, Step},
 };
 
 #[derive(Debug, Default, clap::Args)]
@@ -76,6 +76,9 @@ pub struct Apply {
     /// before.2026-12-24T143000Z.
     #[arg(long, value_name = "FOLDER", conflicts_with = "restore")]
     put_back: Option<String>,
+    /// The plan of the rescue that this run completes, if any.
+    #[arg(skip)]
+    rescue: Option<crate::rescue::Plan>,
 }
 
 impl Apply {
@@ -83,10 +86,11 @@ impl Apply {
         let loaded = Layout::load(layout)?;
         let path = operators_path(&loaded)?;
         let _lock = lock(path)?;
-        self.run_locked(&loaded, path)
+        self.run_locked(&loaded, path).map(drop)
     }
 
-    fn run_locked(&self, loaded: &Layout, path: &Path) -> anyhow::Result<()> {
+    /// Returns whether the store is closed afterwards.
+    fn run_locked(&self, loaded: &Layout, path: &Path) -> anyhow::Result<bool> {
         self.without.iter().try_for_each(|host| bundle::ensure_has_host(loaded, host))?;
         let package = self.package.as_deref().map(|file| anyhow::Ok((kind_of(file)?, file))).transpose()?;
         self.restore.url()?;
@@ -146,7 +150,7 @@ impl Apply {
         replacement.edit(path).and_then(|()| survey())
     }
 
-    fn apply(&self, fleet: &Fleet, path: &Path, has_begun: &mut bool) -> anyhow::Result<()> {
+    fn apply(&self, fleet: &Fleet, path: &Path, has_begun: &mut bool) -> anyhow::Result<bool> {
         if let Some((host, why)) = fleet.members.iter().find_map(|it| Some((it.host(), it.report.stale.as_ref()?))) {
             bail!("{host}: {why}");
         }
@@ -165,7 +169,9 @@ impl Apply {
             if fleet.members.iter().any(|member| member.report.changes_firewall) {
                 say!("whether ssh gets through the new firewall was not checked, because that needs its rules loaded");
             }
-            return checked.map(|_| say!("nothing was changed, because of --dry-run"));
+            checked?;
+            say!("nothing was changed, because of --dry-run");
+            return Ok(false);
         }
         let revoked = self.revoke_tokens(fleet);
         let checked = checked.and_then(|(plan, request)| firewall::try_all(&plan).map(|()| (plan, request)));
@@ -179,28 +185,36 @@ impl Apply {
         };
 
         *has_begun = true;
+        let rescue = path.with_file_name(crate::rescue::FOLDER);
+        let replaces_data = self.restore.restore.is_some() || self.put_back.is_some();
+        if replaces_data && self.rescue.is_none() {
+            rescue::never_reopen(&rescue)?;
+        }
         request.map(|request| restore::stage(fleet, request)).transpose()?;
         self.put_back.as_ref().map(|name| restore::put_back(fleet, name, &aside)).transpose()?;
         let changed = self.change(fleet, &plan, &aside);
         if marker.exists() && (changed.is_ok() || fleet.has_data()) {
             fs::remove_file(marker)?;
         }
-        changed.map_err(|error| anyhow!("{error:#}\napply has stopped: correct the cause, and run it again"))?;
+        let is_closed =
+            changed.map_err(|error| anyhow!("{error:#}\napply has stopped: correct the cause, and run it again"))?;
         // The store is serving again, so a backup left by `rescue` is out of date.
-        let rescue = path.with_file_name(crate::rescue::FOLDER);
         if rescue.join(crate::rescue::BACKUP).exists() {
             crate::rescue::forget(&rescue)?;
         }
         retire(fleet)?;
-        if self.restore.restore.is_some() || self.put_back.is_some() {
+        if replaces_data {
             let restored = tokens::adopt_after_restore(path).context(
-                "the store is restored and sells, but the folder may lack its removals of tokens: run cluster-config apply",
+                "the store is restored, but the folder may lack its removals of tokens: run cluster-config apply",
             )?;
-            self.confirm(&restored)?;
+            self.confirm(&restored, is_closed)?;
         } else {
-            self.confirm(fleet)?;
+            self.confirm(fleet, is_closed)?;
         }
-        revoked.map(drop)
+        if is_closed && self.rescue.is_none() {
+            say!("next step: {REOPEN} -c {}", path.display());
+        }
+        revoked.map(|_| is_closed)
     }
 
     fn check<'a>(&self, fleet: &'a Fleet, is_new: bool) -> anyhow::Result<Plan<'a>> {
@@ -263,7 +277,8 @@ impl Apply {
         Ok(has_removed)
     }
 
-    fn change(&self, fleet: &Fleet, plan: &Plan<'_>, aside: &Aside) -> anyhow::Result<()> {
+    /// Changes the machines, waits until they serve, and returns whether the store is closed.
+    fn change(&self, fleet: &Fleet, plan: &Plan<'_>, aside: &Aside) -> anyhow::Result<bool> {
         let install = |member: &Member, start, timeout_seconds| {
             member.run(Step::Install { start, aside: aside.target(&member.report), timeout_seconds })
         };
@@ -283,13 +298,26 @@ impl Apply {
             say!("changing {} ({} of {})", member.host(), done + 1, plan.rolling.len());
             install(member, Start::AsItIs, Some(self.timeout))?;
         }
-        fleet.run_on_all(|| Step::Confirm { timeout_seconds: self.timeout, is_archived: false })?;
-        fleet.run_on_all(|| Step::Finish)
+        let mut closed_at = None;
+        for member in &fleet.members {
+            // A machine without a replica has no certificate with which it could ask.
+            let reports_closed = member.replica.is_some();
+            let confirm = Step::Confirm { timeout_seconds: self.timeout, is_archived: false, reports_closed };
+            if let Some(is_closed) = member.ask::<Option<bool>>(confirm, io::empty())? {
+                closed_at = is_closed.then_some(member);
+            }
+        }
+        fleet.run_on_all(|| Step::Finish)?;
+        if let Some(member) = closed_at.take_if(|_| self.rescue.as_ref().is_some_and(|plan| plan.reopens)) {
+            say!("reopening the store");
+            member.run(Step::Rescue(RescueStep::Reopen))?;
+        }
+        Ok(closed_at.is_some())
     }
 
     /// Runs the final checks of the archive and prints the result. A failure undoes nothing, because the store is
     /// serving.
-    fn confirm(&self, fleet: &Fleet) -> anyhow::Result<()> {
+    fn confirm(&self, fleet: &Fleet, is_closed: bool) -> anyhow::Result<()> {
         if let Some((host, why)) =
             fleet.members.iter().find_map(|it| Some((it.host(), it.report.archive_problem.as_ref()?)))
         {
@@ -298,15 +326,20 @@ impl Apply {
             );
         }
         let archiving = fleet.members.iter().find(|member| member.replica.is_some() && fleet.layout.archive.is_some());
-        let confirmed =
-            archiving.map(|member| member.run(Step::Confirm { timeout_seconds: self.timeout, is_archived: true }));
+        let confirmed = archiving.map(|member| {
+            member.run(Step::Confirm { timeout_seconds: self.timeout, is_archived: true, reports_closed: false })
+        });
         if let Some(Err(error)) = confirmed {
             let finding = if error.is::<Failure>() { "could not be checked" } else { "was not confirmed" };
             bail!("the machines match the folder and serve, but archiving {finding}: {error:#}\nsee catalogctl status");
         }
         let hosts = Vec::from_iter(fleet.members.iter().map(|member| member.host())).join(", ");
         let archived = if archiving.is_some() { " and is archived" } else { "" };
-        say!("done: the folder is applied to {hosts}. The store sells{archived}");
+        if is_closed {
+            say!("done: the folder is applied to {hosts}. The store runs{archived}, but it is closed after a restore");
+        } else {
+            say!("done: the folder is applied to {hosts}. The store sells{archived}");
+        }
         if !self.without.is_empty() {
             say!("run this again when {} is back, because it has its old files", self.without.join(" and "));
         }

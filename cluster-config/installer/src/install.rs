@@ -9,10 +9,11 @@ use std::{
 
 use anyhow::{Context, bail, ensure};
 use cluster_config::Layout;
-use server_kit::{probe, say};
+use server_kit::{outage::REOPEN, probe, say};
 
 use crate::{
     bundle::{self, Bundle},
+    closed,
     machine::{
         Machine, aside, checks, data,
         files::Edits,
@@ -157,6 +158,11 @@ async fn wait(layout: &Layout, host: &str) -> anyhow::Result<()> {
     waited.context("the bundle is installed, but the machine does not serve yet: see catalogctl status")?;
     if absent.is_empty() {
         say!("{host} serves{}", if layout.archive.is_some() { ", and the store is archived" } else { "" });
+        // A machine without a replica has no certificate with which it could ask.
+        let has_replica = layout.catalogs.iter().any(|node| bundle::host_of(layout, &node.name) == host);
+        if has_replica && closed::is_closed(layout).await? {
+            say!("the store is closed after a restore, and takes no new orders: {REOPEN}");
+        }
     } else {
         say!("{host} waits for {}: run the command there too. If you have, check the firewall", absent.join(" and "));
     }

@@ -9,6 +9,7 @@
 pub mod apply;
 pub mod bucket;
 pub mod bundle;
+pub mod closed;
 mod environment_file;
 pub mod host;
 pub mod init;

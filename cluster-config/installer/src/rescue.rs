@@ -16,7 +16,7 @@ use std::{
 use anyhow::{Context, ensure};
 use archive::{History, HistoryId, Store};
 use cluster_config::{ArchiveUrl, Layout, file::unless_missing};
-use server_kit::{examination::Examination, failed_entry::blocked_line, say};
+use server_kit::{examination::Examination, failed_entry::blocked_line, outage::REOPEN, say};
 
 pub use self::decision::{Folder, Plan, Survey, refuse_missing};
 pub use crate::machine::aside::new_name as new_aside_name;
@@ -92,8 +92,15 @@ pub async fn last_archived(url: &ArchiveUrl, variables: archive::Variables, grou
 }
 
 /// Prints what the operator should do after a successful rescue.
-pub fn print_next_steps(layout: &Layout) {
-    say!("the store is rescued. Work through \"After a restore\" in docs/operations/backup.md");
+pub fn print_next_steps(layout: &Layout, is_closed: bool) {
+    if is_closed {
+        say!("the store is rescued, but it is closed, and takes no new orders: {REOPEN}");
+    } else {
+        say!(
+            "the store is rescued, and sells again. Its webhooks are paused: see \"After a restore\" in \
+             docs/operations/backup.md"
+        );
+    }
     if let Some(line) = blocked_line([&layout.blocked_requests[..]]) {
         say!("{line}");
     }
@@ -107,10 +114,9 @@ pub fn forget(folder: &Path) -> anyhow::Result<()> {
     removed.map(drop).with_context(|| format!("cannot remove {}", folder.display()))
 }
 
-/// Reads the plan from the folder of a rescue. Returns `None` if there is no plan.
-pub fn read_plan<T: serde::de::DeserializeOwned>(folder: &Path) -> anyhow::Result<Option<T>> {
-    let path = folder.join(PLAN);
-    let bytes = crate::machine::files::read(&path)?;
+/// Reads the plan of a rescue from the file `path`. Returns `None` if there is no such file.
+pub fn read_plan<T: serde::de::DeserializeOwned>(path: &Path) -> anyhow::Result<Option<T>> {
+    let bytes = crate::machine::files::read(path)?;
     let plan = bytes.map(|bytes| serde_json::from_slice(&bytes)).transpose();
     plan.with_context(|| {
         format!("the rescue's plan {} is damaged: see docs/operations/failed-entries.md", path.display())

@@ -25,7 +25,7 @@ use server_kit::{say, security::token_file, text::shown_json};
 use self::messages::{Export, RESPONSE, Request, Step};
 use crate::{
     bundle::{self, Bundle, INSTALLED_LAYOUT},
-    host,
+    closed, host,
     machine::{
         Machine, aside,
         files::Edits,
@@ -109,7 +109,7 @@ async fn run(
                 aside::move_back(&name)?;
             }
         }
-        Step::Confirm { timeout_seconds, is_archived } => {
+        Step::Confirm { timeout_seconds, is_archived, reports_closed } => {
             let layout = &Layout::load(INSTALLED_LAYOUT)?;
             let check = async || {
                 if is_archived {
@@ -119,6 +119,9 @@ async fn run(
                 }
             };
             health::wait(Duration::from_secs(timeout_seconds), check).await?;
+            if reports_closed {
+                return Ok(json!(closed::is_closed(layout).await?));
+            }
         }
         Step::Finish => aside::finish()?,
     }

@@ -123,8 +123,8 @@ async fn a_rescue_within_a_heavy_batch_keeps_the_books_of_a_shop_with_all_featur
     let delivery = tokio::time::timeout(tests::TIMEOUT, deliveries.recv()).await.expect("an event").unwrap();
     assert_eq!(delivery.events()[0]["type"], "store.restored");
 
-    assert_eq!(shop.get("/v1/items/904/waiting-list").await.expect(200).json()["paused"], true);
-    shop.patch("/v1/items/904", json!({"on_sale": true, "add_quantity": 1})).await.expect(200);
+    assert_ne!(shop.get("/v1/items/904/waiting-list").await.expect(200).json()["paused"], true);
+    shop.patch("/v1/items/904", json!({"add_quantity": 1})).await.expect(200);
     eventually("the waiting customer is served", || async {
         let hold = shop.get("/v1/holds/cy").await.json();
         if hold["state"] == "held" { Ok(()) } else { Err(hold) }

@@ -22,7 +22,7 @@ use super::{
 };
 use crate::{
     machine::{health, plan::Contents, recovery::Restore},
-    rescue::{self, BACKUP, Folder, Plan, Survey},
+    rescue::{self, BACKUP, Folder, PLAN, Plan, Survey},
     ssh::{self, Sharing},
     step::messages::{RescueStep, Step},
 };
@@ -41,40 +41,52 @@ pub fn rescue(layout: &str, package: Option<&Path>, is_forced: bool) -> anyhow::
         prepare(&fleet, &folder, is_forced)?
     };
     let mut restore = Restore::default();
-    match next {
+    let plan = match next {
         Next::Nothing => {
-            say!("the store sells, so there is nothing to rescue; nothing was changed");
+            say!("the store serves, so there is nothing to rescue; nothing was changed");
             return Ok(());
         }
-        Next::Finish => say!("the store of an earlier rescue is restored already"),
+        Next::Finish(plan) => {
+            say!("the store of an earlier rescue is restored already");
+            plan
+        }
         Next::Restore(plan) => {
             let text = edit::block_requests(&fs::read_to_string(path)?, &plan.blocked)?;
             edit::save(path, &text).with_context(|| format!("cannot write {}", path.display()))?;
             restore.restore = Some(folder.join(BACKUP).to_string_lossy().into_owned());
             restore.set_aside = true;
+            plan
         }
-    }
+    };
     let package = package.map(Path::to_owned);
-    let apply = Apply { package, timeout: health::TIMEOUT_SECONDS, restore, ..Apply::default() };
+    let apply = Apply { package, timeout: health::TIMEOUT_SECONDS, restore, rescue: Some(plan), ..Apply::default() };
     let blocked = Layout::load(layout)?;
     let applied = apply.run_locked(&blocked, path);
-    applied.map_err(|error| anyhow!("{error:#}\nto continue the rescue, run cluster-config rescue again"))?;
-    rescue::print_next_steps(&blocked);
+    let is_closed =
+        applied.map_err(|error| anyhow!("{error:#}\nto continue the rescue, run cluster-config rescue again"))?;
+    rescue::print_next_steps(&blocked, is_closed);
     Ok(())
+}
+
+/// Keeps the unfinished rescue in `folder`, if there is one, from reopening the store. Call this before another
+/// restore, whose store a repeated rescue would take for its own.
+pub(super) fn never_reopen(folder: &Path) -> anyhow::Result<()> {
+    let Some(plan) = rescue::read_plan(&folder.join(PLAN))? else { return Ok(()) };
+    rescue::write_plan(folder, &Plan { reopens: false, ..plan })
 }
 
 enum Next {
     Nothing,
     /// An interrupted rescue has already restored the store, which may have taken orders since. Only finish the
     /// installation.
-    Finish,
+    Finish(Plan),
     Restore(Plan),
 }
 
 fn prepare(fleet: &Fleet, folder: &Path, is_forced: bool) -> anyhow::Result<Next> {
-    let earlier: Option<Plan> = rescue::read_plan(folder)?;
+    let earlier: Option<Plan> = rescue::read_plan(&folder.join(PLAN))?;
     if fleet.has_quorum() {
-        return Ok(if earlier.is_some() { Next::Finish } else { Next::Nothing });
+        return Ok(earlier.map_or(Next::Nothing, Next::Finish));
     }
     ensure_all_can_restore(fleet)?;
     if earlier.is_none() {
@@ -133,7 +145,7 @@ fn resumed(plan: Plan, folders: &[Folder]) -> Option<Next> {
     let readable = folders.iter().filter_map(|folder| folder.found.as_ref().ok());
     let (old, restored): (Vec<_>, Vec<_>) = readable.partition(|found| found.group == plan.group);
     if restored.len() > folders.len() / 2 {
-        return restored.iter().all(|found| found.failed.is_none()).then_some(Next::Finish);
+        return restored.iter().all(|found| found.failed.is_none()).then_some(Next::Finish(plan));
     }
     // A restored minority may be what is left of a store that has sold, and has lost disks since.
     let is_current = restored.is_empty() && old.iter().all(|found| found.revision <= plan.revision);
@@ -171,6 +183,18 @@ mod tests {
 
     use super::*;
 
+    fn plan() -> Plan {
+        Plan { source: String::new(), group: Some("old".into()), revision: 9, blocked: Vec::new(), reopens: true }
+    }
+
+    #[test]
+    fn an_interrupted_rescue_does_not_reopen_the_store_of_a_later_restore() {
+        let folder = tempfile::tempdir().unwrap();
+        rescue::write_plan(folder.path(), &plan()).unwrap();
+        never_reopen(folder.path()).unwrap();
+        assert_eq!(rescue::read_plan(&folder.path().join(PLAN)).unwrap(), Some(Plan { reopens: false, ..plan() }));
+    }
+
     /// Each word is a folder: `old`, `newer` for the old store after further sales, `restored` or `empty`.
     fn after_interruption(words: &str) -> &'static str {
         let folder = |word| {
@@ -178,8 +202,7 @@ mod tests {
             let found = Examination { group, revision: if word == "old" { 9 } else { 20 }, ..Examination::default() };
             if word == "empty" { Folder::empty(word) } else { Folder { replica: String::new(), found: Ok(found) } }
         };
-        let plan = Plan { source: String::new(), group: Some("old".into()), revision: 9, blocked: Vec::new() };
-        match resumed(plan, &Vec::from_iter(words.split(' ').map(folder))) {
+        match resumed(plan(), &Vec::from_iter(words.split(' ').map(folder))) {
             Some(Next::Restore(_)) => "restore",
             Some(_) => "finish",
             None => "begin again",

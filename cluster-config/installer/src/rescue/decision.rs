@@ -52,6 +52,9 @@ pub struct Plan {
     pub revision: u64,
     /// The request ids and fingerprints to add to the layout's `blocked_requests`.
     pub blocked: Vec<String>,
+    /// Whether the rescue reopens the restored store: it loses no acknowledged write, and the store was open before.
+    #[serde(default)]
+    pub reopens: bool,
 }
 
 /// Fails if `replicas`, which lists those without data, is not empty, unless the rescue is forced. Their disks may only
@@ -160,7 +163,13 @@ impl<'a> Survey<'a> {
             blocked.extend(self.found.failed.is_some().then(|| request.id.clone()));
             blocked.push(request.fingerprint.clone());
         }
-        Ok(Plan { source: self.source.to_owned(), group: self.found.group.clone(), revision, blocked })
+        if self.found.is_closed {
+            say!("the store was still closed after an earlier restore, so it will stay closed");
+        } else if !doubts.is_empty() {
+            say!("acknowledged orders may be lost, so the store will stay closed");
+        }
+        let reopens = doubts.is_empty() && !self.found.is_closed;
+        Ok(Plan { source: self.source.to_owned(), group: self.found.group.clone(), revision, blocked, reopens })
     }
 
     fn doubts_about_dropping(&self, failed: &FailedEntry) -> Vec<String> {

@@ -69,10 +69,13 @@ pub enum Step {
         name: String,
         aside: Target,
     },
-    /// Waits until the machine serves or, with `is_archived`, until the store is being archived.
+    /// Waits until the machine serves or, with `is_archived`, until the store is being archived. With `reports_closed`,
+    /// the response is whether the store is closed, or null from a release that never closes a store.
     Confirm {
         timeout_seconds: u64,
         is_archived: bool,
+        #[serde(default)]
+        reports_closed: bool,
     },
     /// Marks a restore as complete, once all machines serve. Until then, an interrupted restore can be repeated.
     Finish,
@@ -90,6 +93,8 @@ pub enum RescueStep {
     WriteBackup { revision: u64 },
     /// Starts the servers again with their installed files, after a rescue was refused or failed.
     Start,
+    /// Reopens the restored store.
+    Reopen,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

@@ -1,13 +1,16 @@
-//! The steps of `cluster-config rescue` on one machine. None of them changes the replica's data.
+//! The steps of `cluster-config rescue` on one machine. None of them moves or replaces the replica's data.
 
 use std::{path::Path, process::Command};
 
 use anyhow::Context;
+use cluster_config::Layout;
 use serde_json::{Value, json};
 
 use super::messages::RescueStep;
 use crate::{
     bucket,
+    bundle::INSTALLED_LAYOUT,
+    closed,
     machine::{
         Machine, recovery,
         system::{DATA, program},
@@ -38,6 +41,10 @@ pub(super) async fn run(machine: &Machine, step: RescueStep) -> anyhow::Result<V
             if let Some(installed) = &machine.before {
                 units::start(installed, machine.host(), &[])?;
             }
+            Value::Null
+        }
+        RescueStep::Reopen => {
+            closed::reopen(&Layout::load(INSTALLED_LAYOUT)?).await?;
             Value::Null
         }
     })

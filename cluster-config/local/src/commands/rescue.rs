@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | no plan | no data has changed | begins again |
 //! | the plan | folders may be set aside, so no server can be started | sets the rest aside, and stages the backup |
-//! | the file `staged` | the restore is staged, and the new store may have sold | only starts the servers |
+//! | the file `staged` | the restore is staged, and may have sold | starts the servers; begins again if they fail |
 
 use std::{
     fs::{self, DirBuilder, File},
@@ -16,17 +16,25 @@ use std::{
 
 use anyhow::{Context, ensure};
 use cluster_config::{hint::TOOL, layout::edit};
-use installer::rescue::{self, BACKUP, Folder, PLAN, Plan, Survey};
+use http_api::symptoms::HALTED;
+use installer::{
+    closed,
+    rescue::{self, BACKUP, Folder, PLAN, Plan, Survey},
+};
 use local_cluster::{
     launch::{ARCHIVER, Cluster, lock_within},
     run_folder,
 };
 use serde::{Deserialize, Serialize};
-use server_kit::say;
+use server_kit::{
+    outage::sighting::{DOWN, Sighting, UP, is_led},
+    say,
+};
 
-use super::{down, restore, supervisor, up};
+use super::{down, restore, status, supervisor, up};
 use crate::probe;
 
+/// The name of the plan's file once the restore is staged.
 const STAGED: &str = "staged";
 /// How long to wait for the rescue lock, which a program started by a killed rescue may still hold.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(60);
@@ -66,24 +74,63 @@ pub async fn rescue(mut cluster: Cluster, from: Option<&Path>, is_forced: bool) 
     let lock = lock.context("another rescue runs: wait for it")?;
     let program = Program { path: from.unwrap_or(&cluster.run_dir.join("bin")).join("catalog-raft"), lock };
     let folder = cluster.run_dir.join(rescue::FOLDER);
-    if !folder.join(STAGED).exists() {
-        let unfinished = match rescue::read_plan(&folder)? {
-            Some(unfinished) => unfinished,
-            None if sells(&cluster).await => {
-                say!("the store sells, so there is nothing to rescue; nothing was changed");
-                return Ok(());
+    if let Some(Unfinished { plan, .. }) = rescue::read_plan(&folder.join(STAGED))? {
+        // Starting a replica whose disk was lost since would give it an empty folder.
+        let has_disks = cluster.layout.catalogs.iter().all(|node| has_database(&cluster, &node.name));
+        if has_disks || is_still_staged(&cluster, &program)? {
+            match finish(&cluster, &program, from, &plan).await? {
+                Ok(()) => return Ok(()),
+                Err(error) => say!("the store of an earlier rescue has failed too, so a new rescue begins: {error:#}"),
             }
-            None => prepare(&cluster, &program, &folder, is_forced).await?,
-        };
-        stage(&mut cluster, &program, &folder, &unfinished)?;
+        }
+        rescue::forget(&folder)?;
     }
-    let started = up::up(&cluster, from, false).await;
-    // Remove the rescue's folder even after a failure: if the restored store has halted too, the next rescue must start
-    // over.
+    let unfinished = match rescue::read_plan(&folder.join(PLAN))? {
+        Some(unfinished) => unfinished,
+        None if serves(&probe::Survey::of(&cluster).await.sightings) => {
+            say!("the store serves, so there is nothing to rescue; nothing was changed");
+            status::print_if_closed(&cluster).await;
+            return Ok(());
+        }
+        None => prepare(&cluster, &program, &folder, is_forced).await?,
+    };
+    stage(&mut cluster, &program, &folder, &unfinished)?;
+    finish(&cluster, &program, from, &unfinished.plan).await?.context("the store is restored, but does not serve")
+}
+
+/// Starts the staged store, and reopens it if `plan` allows that. After an outer error, the next run continues here. An
+/// inner error means that the restored store has existed and has failed, so the next rescue must start over.
+async fn finish(
+    cluster: &Cluster,
+    program: &Program,
+    from: Option<&Path>,
+    plan: &Plan,
+) -> anyhow::Result<anyhow::Result<()>> {
+    let again = || format!("the rescue is not finished: run {TOOL} rescue again");
+    if let Err(error) = up::up(cluster, from, false).await {
+        let servers = probe::Survey::of(cluster).await.sightings;
+        let has_failed = servers.iter().any(|server| server.is_replica() && matches!(server.state(), HALTED | DOWN));
+        if !has_failed || serves(&servers) || is_still_staged(cluster, program)? {
+            return Err(error.context(again()));
+        }
+        forget_if_staged(&cluster.run_dir)?;
+        return Ok(Err(error));
+    }
+    if plan.reopens {
+        say!("reopening the store");
+        closed::reopen(&cluster.layout).await.with_context(again)?;
+    }
+    let is_closed = closed::is_closed(&cluster.layout).await.with_context(again)?;
     forget_if_staged(&cluster.run_dir)?;
-    started.context("the backup is staged, but the store does not sell")?;
-    rescue::print_next_steps(&cluster.layout);
-    Ok(())
+    rescue::print_next_steps(&cluster.layout, is_closed);
+    Ok(Ok(()))
+}
+
+/// Whether the first replica has yet to start the store from the staged backup.
+fn is_still_staged(cluster: &Cluster, program: &Program) -> anyhow::Result<bool> {
+    let founder = cluster.layout.catalogs.iter().min_by_key(|node| node.id).context("the layout has no catalogs")?;
+    let inspected = program.command()?.arg("--inspect").arg(cluster.run_dir.join(&founder.name)).output();
+    Ok(inspected.context("cannot run catalog-raft")?.stdout.trim_ascii() == b"Staged")
 }
 
 /// Removes the rescue's folder if its backup is already staged, which means that only starting the servers remained.
@@ -92,9 +139,9 @@ pub fn forget_if_staged(run_dir: &Path) -> anyhow::Result<()> {
     if folder.join(STAGED).exists() { rescue::forget(&folder) } else { Ok(()) }
 }
 
-async fn sells(cluster: &Cluster) -> bool {
-    super::majority::unready(cluster).await.len() < cluster.layout.catalogs.len()
-        && probe::agreed_leader(&probe::statuses(cluster).await, cluster.layout.catalogs.len()).is_some()
+/// Whether the replicas have a leader with a majority. The store may still be closed.
+fn serves(servers: &[Sighting]) -> bool {
+    is_led(servers) && servers.iter().any(|server| server.is_replica() && server.state() == UP)
 }
 
 /// Stops the servers, and writes the backup and the plan. If that fails or is refused, starts the servers again.
@@ -177,6 +224,8 @@ fn stage(cluster: &mut Cluster, program: &Program, folder: &Path, unfinished: &U
     restore::stage(cluster, command, &folder.join(BACKUP))?;
     fs::rename(folder.join(PLAN), folder.join(STAGED))?;
     File::open(folder)?.sync_all()?;
+    // The first replica has its own copy now, and no erasure would reach the customers' names in this one.
+    fs::remove_file(folder.join(BACKUP))?;
     say!("starting the servers");
     Ok(())
 }

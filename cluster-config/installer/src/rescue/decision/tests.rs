@@ -62,6 +62,15 @@ fn an_entry_that_nobody_has_applied_is_dropped_and_its_request_blocked() {
 }
 
 #[test]
+fn a_rescue_without_doubts_reopens_only_a_store_that_was_open() {
+    for is_forced in [false, true] {
+        assert!(decided(&[Some(halted(10))], Ok(0), is_forced).unwrap().reopens);
+        let closed = Examination { is_closed: true, ..halted(10) };
+        assert!(!decided(&[Some(closed)], Ok(0), is_forced).unwrap().reopens);
+    }
+}
+
+#[test]
 fn any_sign_that_the_entry_was_acknowledged_needs_force() {
     let with_build = |build: &str, since_index, since_ms| {
         Some(Examination { build: Some(BuildInUse { build: build.into(), since_index, since_ms }), ..halted(10) })
@@ -82,7 +91,9 @@ fn any_sign_that_the_entry_was_acknowledged_needs_force() {
         let found = [Some(halted(10)), Some(halted(11)), third];
         let refusal = decided(&found, archived.clone(), false).unwrap_err();
         assert!(refusal.contains(reason), "{refusal}");
-        assert_eq!(decided(&found, archived, true).unwrap().blocked.last().unwrap(), "its-fingerprint", "{reason}");
+        let forced = decided(&found, archived, true).unwrap();
+        assert_eq!(forced.blocked.last().unwrap(), "its-fingerprint", "{reason}");
+        assert!(!forced.reopens, "{reason}");
     }
 }
 
