@@ -296,10 +296,13 @@ async fn a_shop_with_all_features_is_recovered_to_before_a_wrong_import() {
     drill(&archive, cluster).await;
 
     let (backup, _) = archive.recover(&["--until", &point.to_string()]).await.unwrap();
-    support::restore(cluster, &backup).await;
+    cluster.replace_with(&backup).await.unwrap();
     assert!(!json!(*events.lock().unwrap()).to_string().contains("erased-ada"));
     events.lock().unwrap().clear();
-    assert_eq!(facts(cluster).await, before);
+    let mut restored = facts(cluster).await;
+    let shop = restored.as_array_mut().unwrap().last_mut().unwrap();
+    assert_eq!(shop.as_object_mut().unwrap().remove("closed"), Some(json!(true)));
+    assert_eq!(restored, before);
     Shop::new(cluster).get(&format!("/v1/items:changes?after={}", cursor.as_str().unwrap())).await.expect(410);
     let retried = post(cluster, "/v1/orders", "ada", order).await;
     assert_eq!(
@@ -307,23 +310,22 @@ async fn a_shop_with_all_features_is_recovered_to_before_a_wrong_import() {
         (&json!(true), &Value::Null, &json!(2100))
     );
     assert_eq!(read(cluster, "/v1/webhooks/erp").await["paused_by"], "restore");
-    assert_eq!(read(cluster, "/v1/items/sku:PRINT").await["on_sale"], false, "its sale is paused");
-    assert_eq!(ranked(cluster, "q=print").await, json!([]));
-    packer.send(Method::PATCH, "/v1/items/sku:PRINT", json!({"on_sale": true}), 403).await;
+    assert_eq!(ranked(cluster, "q=print").await, json!(["PRINT"]));
+    packer.send(Method::PATCH, "/v1/shop", json!({"closed": false}), 403).await;
+    packer.send(Method::POST, "/v1/orders/eve/shipments", json!({}), 503).await;
     assert_eq!(read(cluster, "/v1/journal?kind=transfer").await["entries"][0]["by"], "packer");
 
-    // An import must not resume that sale in silence: the shop has yet to enter what was paid after the recovery point.
-    let published = "sku,title,price,published\nPRINT,Signed print,100.00,true\n";
-    let warnings = preview(cluster, "existing=update", published).await["warnings"].to_string();
-    assert!(warnings.contains("resumes a paused sale"), "{warnings}");
-    import(cluster, "again", "existing=update&column=on_sale%3D", published).await;
-    assert_eq!(read(cluster, "/v1/items/sku:PRINT").await["on_sale"], false);
+    // A delivery serves nobody yet: the shop has still to enter what was paid after the recovery point.
+    packer.send(Method::PATCH, "/v1/items/sku:PRINT", json!({"add_quantity": 1, "location": "main"}), 200).await;
+    assert_eq!(read(cluster, "/v1/holds/cy?read=linearizable").await["state"], "waiting");
     assert_eq!(*events.lock().unwrap(), [Value::Null; 0]);
     write(cluster, Method::PATCH, "/v1/webhooks/erp", "resume", json!({"paused": false})).await;
     arrives("store.restored").await;
     // The last writes come after the new history's base, so that the drill has some to replay.
     cluster.wait_archived().await.unwrap();
-    assert_eq!(post(cluster, "/v1/orders/ada/shipments", "rest", json!({})).await["fulfilment"], "shipped");
+    assert_eq!(post(cluster, "/v1/orders/ada/shipments?lost=true", "rest", json!({})).await["fulfilment"], "shipped");
+    cluster.reopen().await;
+    wait_for_hold(cluster, "cy", "held").await;
     assert_eq!(packer.send(Method::POST, "/v1/orders/eve/shipments", json!({}), 200).await["fulfilment"], "shipped");
     assert_past_stock(cluster).await;
     drill(&archive, cluster).await;

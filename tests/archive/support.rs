@@ -60,8 +60,10 @@ pub async fn start_with_bucket(name: &str, options: Options) -> Option<(Minio, T
     Some((minio, archive, cluster))
 }
 
+/// Restores `backup`, and reopens the store.
 pub async fn restore(cluster: &TestCluster, backup: &Path) {
     cluster.replace_with(backup).await.unwrap();
+    cluster.reopen().await;
 }
 
 pub async fn status(archive: &TestArchive, cluster: &TestCluster) -> Value {

@@ -184,6 +184,11 @@ async fn a_restored_copy_does_not_archive_beside_its_running_original() {
     archive.start(&copy).unwrap();
     copy.wait_archive_problem("give it another [archive]").await.unwrap();
     assert_eq!(archive.objects().read_dir().unwrap().count(), 1);
+    // The first run has the archiver check its access, and the second shows all that it has found.
+    for _ in 0..2 {
+        let status = copy.ctl(&["status"]).await;
+        assert!(!status.contains("url and mount"), "the archive lacks the new history for another reason: {status}");
+    }
 
     original.stop(ARCHIVER).await;
     assert_ctl(&archive, &copy, &["base", "--create"], 0, "has a base").await;

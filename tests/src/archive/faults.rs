@@ -338,6 +338,7 @@ impl Run<'_> {
         self.erase().await;
         self.check().await?;
         self.cluster.replace_with(&backup).await?;
+        self.cluster.reopen().await;
         let (model, content) = (&mut self.model, plain(&backup)?);
         model.returned = model.erased.iter().filter(|name| content.contains(*name)).cloned().collect();
         (model.orders, model.copied) = (orders, None);

@@ -85,7 +85,7 @@ async fn try_restore(cluster: &TestCluster, office: OfficeHistory) -> anyhow::Re
     };
     let file = cluster.cluster.run_dir.join("last.backup").display().to_string();
     let mut probe = RestoreProbe::before_backup(cluster, office).await?;
-    let (orders, mut items) = all().await;
+    let (orders, items) = all().await;
     cluster.ctl(&["backup", &file]).await;
     probe.after_backup().await?;
     for node in cluster.catalogs() {
@@ -97,15 +97,6 @@ async fn try_restore(cluster: &TestCluster, office: OfficeHistory) -> anyhow::Re
     cluster.start_all().await?;
     let (orders_now, items_now) = all().await;
     ensure!(orders_now == orders, "{} orders became {}", orders.len(), orders_now.len());
-    // The restore pauses the sales that have places or are due to open, and changes nothing else.
-    for (item, now) in
-        items["items"].as_array_mut().into_iter().flatten().zip(items_now["items"].as_array().into_iter().flatten())
-    {
-        let is_overdue = item.get("opens_at").is_some() && now["on_sale"] == false;
-        if is_overdue || RestoreProbe::SALES.iter().any(|number| item["item_number"] == *number) {
-            (item["on_sale"], item["revision"]) = (false.into(), now["revision"].clone());
-        }
-    }
     ensure!(items_now["items"] == items["items"], "{items} became {items_now}");
     probe.after_restore(cluster).await
 }

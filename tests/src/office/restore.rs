@@ -1,4 +1,5 @@
-//! What the back office expects of a restore: places keep their turns, and the consumer of the journal can go on.
+//! What the back office expects of a restore: the store is closed, places keep their turns, and the consumer of the
+//! journal can go on.
 
 use std::sync::Arc;
 
@@ -21,12 +22,14 @@ use crate::{
         reports::{OfficeHistory, PLENTIFUL},
     },
     release::Mix,
+    shop::Shop,
 };
 
 /// An item whose places have tickets.
 const OPEN: Item = 9001;
 /// An item whose places wait for the draw.
 const SCHEDULED: Item = 9002;
+const ORDERS: &str = "/v1/orders";
 const PLACES: &str = "/v1/holds?state=waiting&read=linearizable";
 
 /// Accompanies a backup and its restore. Nothing else may write meanwhile.
@@ -39,9 +42,6 @@ pub struct RestoreProbe {
 }
 
 impl RestoreProbe {
-    /// The items whose places wait during the restore.
-    pub const SALES: [Item; 2] = [OPEN, SCHEDULED];
-
     /// Fills two waiting lists, and lets the consumer of `history` catch up.
     pub async fn before_backup(cluster: &TestCluster, history: OfficeHistory) -> anyhow::Result<Self> {
         let mut caller = Caller::new(Arc::new(Shared::new(&cluster.cluster.layout, Mix::Unmixed, Instant::now())), 0);
@@ -62,16 +62,18 @@ impl RestoreProbe {
 
     /// Writes an entry that the restore will drop.
     pub async fn after_backup(&mut self) -> anyhow::Result<()> {
-        self.order().await?;
+        order(&mut self.caller, ORDERS).await?;
         let newest = self.caller.get("/v1/journal?order=newest&limit=1").await?.success()?;
         self.dropped = serde_json::from_value(newest.body["entries"][0]["cursor"].clone())?;
         Ok(())
     }
 
-    /// Compares the places, resumes the consumer across a new order, and checks the books again.
-    pub async fn after_restore(mut self, cluster: &TestCluster) -> anyhow::Result<()> {
-        self.order().await?;
+    /// Compares the places, resumes the consumer across the lost order, checks the books again, and reopens the store.
+    pub async fn after_restore(self, cluster: &TestCluster) -> anyhow::Result<()> {
         let Self { mut caller, places, dropped } = self;
+        order(&mut caller, &format!("{ORDERS}?lost=true")).await?;
+        let refused = Shop::new(cluster).post(ORDERS, json!({"lines": [line(PLENTIFUL, 1)]})).await;
+        ensure!(refused.status == 503, "a restored store has not refused a new order: {}", refused.text());
         let now = caller.get(PLACES).await?.success()?.body["holds"].take();
         ensure!(now == places, "the places {places} became {now}");
 
@@ -84,19 +86,23 @@ impl RestoreProbe {
 
         consumer::catch_up(&mut caller).await?;
         let reports = audit::read_all(cluster).await?;
-        let history = caller.history();
-        let findings = [
-            checks::reports::judge(&history, &reports),
-            checks::warehouse::judge(&history, &reports),
-            checks::channels::judge(&history.market, &reports),
-            checks::kits::judge(&history.kits, &reports),
-        ]
-        .concat();
-        Ok(findings.into_iter().try_for_each(|(_, result)| result.map(drop))?)
+        let findings = {
+            let history = caller.history();
+            [
+                checks::reports::judge(&history, &reports),
+                checks::warehouse::judge(&history, &reports),
+                checks::channels::judge(&history.market, &reports),
+                checks::kits::judge(&history.kits, &reports),
+            ]
+            .concat()
+        };
+        findings.into_iter().try_for_each(|(_, result)| result.map(drop))?;
+        cluster.reopen().await;
+        order(&mut caller, ORDERS).await
     }
+}
 
-    async fn order(&mut self) -> anyhow::Result<()> {
-        self.caller.write(Method::POST, "/v1/orders", &json!({"lines": [line(PLENTIFUL, 1)]})).await?.success()?;
-        Ok(())
-    }
+async fn order(caller: &mut Caller, path: &str) -> anyhow::Result<()> {
+    caller.write(Method::POST, path, &json!({"lines": [line(PLENTIFUL, 1)]})).await?.success()?;
+    Ok(())
 }

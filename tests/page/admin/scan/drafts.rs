@@ -86,6 +86,7 @@ async fn an_outage_or_a_restore_asks_and_a_long_draft_is_saved_in_parts() {
     admin.script(fill).await;
     admin.scan("MUG-10").await;
     admin.sees(".scan-bar", "1,001 units of 1,001 items").await;
+    admin.cluster.reopen().await;
     admin.sell_at_till(2, 3).await;
     admin.scan("CMD.SAVE").await;
     admin.sees(QUESTION, "0, although 2 more left than you counted").await;
