@@ -45,6 +45,12 @@ accepts() { at=$2 staff=$1 api --fail --output /dev/null "$front/v1/access" && a
 assert_refused_by() { local machine; for machine in "${@:2}"; do ! accepts "$1" "$machine" 2>/dev/null || fail "$machine accepts a removed token"; done; }
 is_fit() { ctl status --production; }
 is_unfit() { refuses "$1" is_fit; }
+is_closed() { refuses 'nothing can be bought: the store is closed' ctl status; }
+# Follows the last command of the section $2 of the page $1, which reopens the restored store.
+reopen() {
+    eventually is_closed
+    commands "$@" | tail -n 1 | grep ' reopen$' | follow
+}
 
 section() { sed -n "/^## $2/,/^## /p" "$MANUAL/$1"; }
 # The commands of the section $2 of the page $1, with their prompts.
@@ -55,6 +61,8 @@ block() { section "$1" "$2" | sed -n "/^\`\`\`$3/,/^\`\`\`\$/p" | sed '1d;$d'; }
 follow() {
     local prompt command
     while read -r prompt command; do
+        # An operator confirms this one at a terminal.
+        [[ $command != *' reopen' ]] || command+=' --yes'
         echo "$prompt $command"
         case $prompt in
             you\$) eval "$command" ;;

@@ -56,6 +56,14 @@ impl Reader {
         self.cluster.wait_serving(&self.cluster.cluster.nodes()).await.expect("it serves again");
     }
 
+    /// Checks that the restored store is closed, and reopens it as a script in a clone does.
+    async fn reopen(&self) {
+        Shop::new(&self.cluster).buy(1).await.expect(503);
+        let command = "run/built/catalogctl reopen";
+        assert!(read(BACKUP).contains(command), "{BACKUP} lacks {command}");
+        self.run(&[format!("{command} --yes")]).await;
+    }
+
     /// The only backup in `backups`.
     fn backup(&self) -> String {
         let mut files = fs::read_dir(self.shell.folder().join("backups")).expect("the folder");
@@ -88,6 +96,7 @@ async fn a_restored_backup_has_all_orders_before_it() {
     reader.run(&put_back.iter().map(|command| command.replace(EXAMPLE, &file)).collect::<Vec<_>>()).await;
     assert_eq!(shop.ledger("frontend-1").await, ledger, "all that was sold before, and nothing else");
     assert_eq!(shop.stock(1).await, stock);
+    reader.reopen().await;
     buy(&shop, 1).await;
     assert_eq!(shop.stock(1).await, stock - 1);
     reader.cluster.wait_equal_hashes().await;
@@ -107,6 +116,7 @@ async fn one_disk_of_three_is_enough_for_all_orders() {
     reader.run(&rescue).await;
     assert_eq!(shop.ledger("frontend-1").await, ledger);
     assert_eq!(shop.stock(1).await, stock);
+    reader.reopen().await;
     buy(&shop, 1).await;
     reader.cluster.wait_equal_hashes().await;
 }
