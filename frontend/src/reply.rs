@@ -85,5 +85,5 @@ pub fn cached_response(response: &CachedResponse, cache_status: HeaderValue) -> 
     if let Some(etag) = &response.etag {
         headers.insert(ETAG, etag.clone());
     }
-    reply
+    http_api::off_sale::marked(reply, response.off_sale)
 }

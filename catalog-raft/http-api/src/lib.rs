@@ -20,6 +20,7 @@ pub mod locations;
 mod notes;
 pub mod number;
 pub mod object;
+pub mod off_sale;
 pub mod openapi;
 mod order_warnings;
 pub mod page;

@@ -77,7 +77,9 @@ pub fn empty(status: StatusCode) -> Response {
 
 /// Turns a response into 304 if its `ETag` is listed in `if_none_match`.
 pub fn or_not_modified(mut response: Response, if_none_match: Option<&str>) -> Response {
-    let etag = || response.headers().get(ETAG)?.to_str().ok();
+    // The client's copy cannot be that of a response that must not be stored.
+    let may_be_stored = || response.headers().get(CACHE_CONTROL).is_none_or(|control| *control != NO_STORE);
+    let etag = || response.headers().get(ETAG).filter(|_| may_be_stored())?.to_str().ok();
     if !if_none_match.is_some_and(|known| etag().is_some_and(|etag| tags_match(known, etag))) {
         return response;
     }

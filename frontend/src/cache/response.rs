@@ -7,7 +7,7 @@ use catalog_model::{
     Item, Revision,
     v2::{Data, ItemDetails, ItemQuery, ReadScope},
 };
-use http_api::{compat, items, selling};
+use http_api::{compat, items, off_sale::OffSale, selling};
 use hyper::{StatusCode, header::HeaderValue};
 use server_kit::bulk::SHORT_PAGE;
 
@@ -29,6 +29,8 @@ pub struct CachedResponse {
     /// The value of the `ETag` header. Only an item or a waiting list on `/v1` has an entity tag.
     pub etag: Option<HeaderValue>,
     pub owners: Owners,
+    /// Set if the response is about an item that is not on sale, of which customers see only a part.
+    pub off_sale: Option<OffSale>,
 }
 
 /// What the cache stores for a key.
@@ -124,7 +126,8 @@ impl CachedValue {
         };
         let revision = HeaderValue::from(revision);
         let owners = owners_of(key, data);
-        Some(Self::Response(Arc::new(CachedResponse { status, body, revision, served_by, etag, owners })))
+        let off_sale = OffSale::of(data);
+        Some(Self::Response(Arc::new(CachedResponse { status, body, revision, served_by, etag, owners, off_sale })))
     }
 }
 

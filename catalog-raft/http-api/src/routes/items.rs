@@ -19,6 +19,7 @@ use crate::{
     body::{MAX_BODY, MAX_IMPORT_BODY},
     items::{self, ItemName, keys_taken},
     json::{ImportBatch, Imported, Item, ItemChange, ItemPage, ItemSummary, NewItem, StockWarning},
+    off_sale::{self, OffSale, conceal, marked},
     openapi::parameters::*,
     problem::Problem,
     refusals::{import_refusal, item_refusal, refusal, upgrade_required},
@@ -102,6 +103,9 @@ async fn summary(call: Call) -> Handled {
 }
 
 /// Returns an item, even if it is not on sale
+///
+/// Without the right `read` or `stock`, an item that is not on sale has only its required fields, `sku`, `options` and
+/// `on_sale`.
 #[utoipa::path(
     get, path = "/v1/items/{n}", operation_id = "getItem", tag = "items",
     params(ItemNumber, CachedTags, IfMatch, Consistency, MinRevision),
@@ -125,7 +129,7 @@ async fn get(call: Call) -> Handled {
         };
         call.read_response(origin, item.as_ref().map(with_etag).ok_or_else(|| name.unknown()))
     };
-    conditional::read(&call, &conditions, response)
+    conditional::read(&call, &conditions, conceal(&call, response, off_sale::item).await?)
 }
 
 /// Adds an item
@@ -244,7 +248,7 @@ async fn withdraw(call: Call) -> Handled {
 }
 
 fn with_etag(details: &ItemDetails) -> Response {
-    with_warnings(details, Vec::new())
+    marked(with_warnings(details, Vec::new()), OffSale::of_item(details))
 }
 
 fn with_warnings(details: &ItemDetails, warnings: Vec<StockWarning>) -> Response {

@@ -15,6 +15,7 @@ use crate::{
     json::{Counted, Stock, StockBatch, StockCount, StockWarning},
     level_eleven,
     notes::{count_warnings, notes_of},
+    off_sale::{self, OffSale, conceal, marked},
     openapi::parameters::*,
     refusals::refusal,
     response::{Handled, Refused},
@@ -44,12 +45,13 @@ async fn get(call: Call) -> Handled {
     let name = call.item()?;
     let options = call.read_options()?;
     if let Some(cached) = call.backend.cached_stock(&name, options, call.deadline()) {
-        return cached.await;
+        return conceal(&call, cached.await?, off_sale::stock).await;
     }
     let mut query = name.query();
     query.with_stock = true;
-    query.without_profiles = true;
+    query.without_attributes = true;
     let read = call.backend.read(ReadScope::Items(query), options, call.deadline()).await?;
+    let mark = OffSale::of(&read.data);
     let Read { data: Data::Items { mut items, .. }, origin } = read else {
         return Err(Refused::unexpected_data());
     };
@@ -57,7 +59,8 @@ async fn get(call: Call) -> Handled {
         items.pop().map(|item| (item.stock, item.warehouse, item.sellable)).unwrap_or_default();
     let document =
         stock.map(|stock| Stock { sellable, ..Stock::new(stock, &warehouse.unwrap_or_default(), origin.revision) });
-    Ok(call.read_response(origin, document.as_ref().map(ok).ok_or_else(|| name.unknown())))
+    let draft = document.map(|stock| marked(ok(&stock), mark)).ok_or_else(|| name.unknown());
+    conceal(&call, call.read_response(origin, draft), off_sale::stock).await
 }
 
 /// The value of [`Stock::sellable`]: `None` if unknown, and `Some(None)` if the item never runs out.

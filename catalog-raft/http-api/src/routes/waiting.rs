@@ -13,6 +13,7 @@ use crate::{
     body::check_no_body,
     items::{ItemName, no_such_item},
     json::WaitingList,
+    off_sale::{self, OffSale, conceal, marked},
     openapi::parameters::*,
     refusals::refusal,
     response::{self, Handled, Refused},
@@ -54,8 +55,10 @@ async fn get(call: Call) -> Handled {
         let Read { data: Data::WaitingList(list), origin } = call.read(scope).await? else {
             return Err(Refused::unexpected_data());
         };
-        call.read_response(origin, list.as_deref().map(with_etag).ok_or_else(|| no_such_item(number)))
+        let found = list.as_deref().map(|list| marked(with_etag(list), OffSale::of_list(list)));
+        call.read_response(origin, found.ok_or_else(|| no_such_item(number)))
     };
+    let response = conceal(&call, response, off_sale::waiting_list).await?;
     Ok(response::or_not_modified(response, call.if_none_match().as_deref()))
 }
 
