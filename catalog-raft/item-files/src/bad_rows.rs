@@ -3,10 +3,7 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use crate::{
-    Faults, For, Places, Remedy, WARNING,
-    write::{end, write_names, write_spreadsheet_text},
-};
+use crate::{CsvRow, Faults, Places, Remedy, WARNING};
 
 /// The kind of error in a row. The user is asked one question for each kind, in the order of this declaration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -188,19 +185,12 @@ impl BadRows {
         let mut csv = header(!self.places.is_empty());
         for (line, (item, RowError { why, .. })) in &self.rows {
             let (sheet, line) = self.places.split(*line);
-            csv.extend(line.to_string().bytes());
-            for text in [&**item, why].into_iter().chain(sheet) {
-                csv.push(b',');
-                write_spreadsheet_text(&mut csv, text);
-            }
-            end(&mut csv, For::Spreadsheets, false);
+            [&**item, why].into_iter().chain(sheet).fold(CsvRow::default().number(line), CsvRow::text).write(&mut csv);
         }
         (!self.rows.is_empty()).then(|| String::from_utf8_lossy(&csv).into_owned())
     }
 }
 
 fn header(has_sheets: bool) -> Vec<u8> {
-    let mut header = Vec::new();
-    write_names(&mut header, For::Spreadsheets, &["line", "label", "error", "sheet"][..3 + usize::from(has_sheets)]);
-    header
+    CsvRow::header(if has_sheets { "line,label,error,sheet" } else { "line,label,error" }).finish("\r\n")
 }

@@ -22,6 +22,10 @@ pub(crate) const UNSOLD_COLUMN: &str = "unsold";
 /// [`StoredItem::state`](crate::StoredItem::state).
 pub(crate) const STATE_COLUMN: &str = "exported_state";
 
+/// The column that marks a file as guarded: its texts have [apostrophes inside them](crate::guard), which an import
+/// removes.
+pub(crate) const GUARD_COLUMN: &str = "formula_guard";
+
 /// A column that the streaming reader, [`Rows`](crate::Rows), understands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Column {

@@ -4,10 +4,9 @@
 use catalog_model::v2::Cursor;
 
 use crate::{
-    For, StoredItem,
-    profile_cells::identifier,
+    CsvRow, For, StoredItem,
     shelf_moves::{REVISION_COLUMN, write_revision},
-    write::{end, write_names, write_spreadsheet_text},
+    write::identifier,
 };
 
 /// A writer of the stock count sheet for one location.
@@ -24,23 +23,22 @@ impl CountSheet {
     /// of products.
     pub fn write_header(&self, to: &mut Vec<u8>, reader: For) {
         let counted = format!("on_shelf:{}", self.location);
-        write_names(to, reader, &["item_number", "sku", "label", REVISION_COLUMN, "expected", &counted]);
+        let names = ["item_number", "sku", "label", REVISION_COLUMN, "expected", &counted];
+        CsvRow::new(reader, b',').names(names).write(to);
     }
 
     /// Writes the row of one item. Kits and untracked items get no row.
+    ///
+    /// The sheet needs no mark of the guard, because an import finds each item by its number, and changes no text.
     pub fn write_row(&self, to: &mut Vec<u8>, reader: For, item: &StoredItem) {
         if item.profile.untracked || item.is_kit() {
             return;
         }
-        to.extend(format!("{},", item.item_number).bytes());
-        // Always escape the SKU for spreadsheets: people open a count sheet in one, whichever format they requested.
-        item.profile.sku.iter().for_each(|sku| write_spreadsheet_text(to, &identifier(sku, reader)));
-        to.push(b',');
+        let sku = item.profile.sku.as_deref().map(|sku| identifier(sku, reader)).unwrap_or_default();
         let label =
             item.profile.options.iter().fold(item.title.clone(), |label, (_, value)| format!("{label} / {value}"));
-        write_spreadsheet_text(to, &label);
         let units = item.units(Some(&self.location), true);
-        to.extend(format!(",{},{units},{units}", write_revision(self.revision)).bytes());
-        end(to, reader, false);
+        let row = CsvRow::new(reader, b',').number(item.item_number).encoded(&sku).text(&*label);
+        row.number(write_revision(self.revision)).number(units).number(units).write(to);
     }
 }

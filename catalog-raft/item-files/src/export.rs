@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use catalog_model::v2::{Location, Profile, Sells};
+use catalog_model::v2::{Location, Sells};
 use money::{Currency, Decimal};
 
 use crate::{
-    Access, COLUMNS, For, ItemField, StoredItem,
-    columns::{BALANCE_COLUMNS, KEPT_COLUMN, PROFILE_COLUMNS, STATE_COLUMN, UNSOLD_COLUMN},
+    Access, COLUMNS, CsvRow, For, ItemField, StoredItem,
+    columns::{BALANCE_COLUMNS, GUARD_COLUMN, KEPT_COLUMN, PROFILE_COLUMNS, STATE_COLUMN, UNSOLD_COLUMN},
     parts::write_parts,
     plain_fields,
-    profile_cells::{cells, identifier},
-    write::{use_semicolons, write_cells, write_names, write_spreadsheet_text, write_text},
+    profile_cells::cells,
+    write::identifier,
 };
 
 /// The optional columns that an export has in addition to its five fixed columns.
@@ -25,6 +25,8 @@ pub struct ExportColumns {
     debts: bool,
     parts: bool,
     unsold: bool,
+    /// Whether the guard may change a text inside, so that the file must be marked for the import.
+    guard: bool,
     currency: Option<Currency>,
     locations: Vec<Location>,
     prices: Option<Decimal>,
@@ -44,6 +46,7 @@ impl ExportColumns {
             profile: [true; PROFILE_COLUMNS.len()],
             plain: plain_fields().map(|field| field.name).collect(),
             unsold: true,
+            guard: true,
             ..Self::new(currency)
         }
     }
@@ -76,10 +79,12 @@ impl ExportColumns {
         reader == For::Spreadsheets || self.prices.is_some()
     }
 
-    fn separate(&self, to: &mut Vec<u8>, start: usize) {
-        if self.prices == Some(Decimal::Comma) {
-            use_semicolons(to, start);
-        }
+    fn has_guard(&self, reader: For) -> bool {
+        self.guard && reader != For::Programs
+    }
+
+    fn empty_row(&self, reader: For) -> CsvRow {
+        CsvRow::new(reader, if self.prices == Some(Decimal::Comma) { b';' } else { b',' })
     }
 
     /// Adds the columns that this item needs.
@@ -103,6 +108,7 @@ impl ExportColumns {
             profile.opens_at_ms.is_some(),
         ];
         self.profile = std::array::from_fn(|at| self.profile[at] || needed[at]);
+        self.guard = self.guard || self.row(For::Anyone, item).needs_unguarding();
     }
 
     pub fn write_header(&self, to: &mut Vec<u8>, reader: For) {
@@ -125,72 +131,64 @@ impl ExportColumns {
             Some(code) => format!("{UNSOLD_COLUMN}:{code}"),
             None => UNSOLD_COLUMN.to_owned(),
         }));
+        locations.extend(self.has_guard(reader).then(|| GUARD_COLUMN.to_owned()));
         locations.extend(self.plain_in_use(true).map(|field| field.name.to_owned()));
         let first = COLUMNS.map(|name| if name == "cost" && self.prices.is_some() { "price" } else { name });
         let names = first.into_iter().chain(stock).chain(self.in_use(PROFILE_COLUMNS)).chain(currency);
-        let names: Vec<_> = names.chain(locations.iter().map(String::as_str)).collect();
-        let start = to.len();
-        write_names(to, reader, &names);
-        self.separate(to, start);
+        self.empty_row(reader).names(names.chain(locations.iter().map(String::as_str))).write(to);
     }
 
     /// Writes the row of an item, which must have been passed to [`ExportColumns::include`] unless all columns are
     /// written.
     pub fn write_row(&self, to: &mut Vec<u8>, reader: For, item: &StoredItem) {
+        self.row(reader, item).write(to);
+    }
+
+    fn row(&self, reader: For, item: &StoredItem) -> CsvRow {
         let price = match self.currency.zip(self.prices) {
             Some((currency, Decimal::Point)) => currency.major_sum(item.cost.into()),
-            Some((currency, Decimal::Comma)) => {
-                format!("\"{}\"", currency.major_sum(item.cost.into()).replace('.', ","))
-            }
+            Some((currency, Decimal::Comma)) => currency.major_sum(item.cost.into()).replace('.', ","),
             None => item.cost.to_string(),
         };
-        let start = to.len();
+        let plain = |row: CsvRow, field: &ItemField| match field.access {
+            Access::Text { get, .. } => {
+                row.encoded(&get(&item.profile).map(|text| identifier(&text, reader)).unwrap_or_default())
+            }
+            Access::Switch { get, .. } => row.number(get(&item.profile)),
+        };
         let (quantity, held) = self.goods(item);
-        let mut rest = format!("{price},{quantity}").into_bytes();
+        let mut row = self.empty_row(reader).number(item.item_number).title(&item.title).title(&item.topic);
+        row = row.number(price).number(quantity);
         if self.stock {
-            let limit = item.per_customer.map(|units| units.to_string()).unwrap_or_default();
-            rest.extend(format!(",{held},{limit}").bytes());
+            row = row.number(held).optional_number(item.per_customer);
         }
         if self.profile.contains(&true) {
-            for cell in self.in_use(cells(&item.profile, reader)) {
-                rest.push(b',');
-                if !cell.is_empty() {
-                    write_text(&mut rest, &cell, "");
-                }
-            }
+            row = self.in_use(cells(&item.profile, reader)).fold(row, |row, cell| row.encoded(&cell));
         }
-        if let Some(currency) = self.currency {
-            rest.extend(format!(",{currency}").bytes());
-        }
-        for location in &self.locations {
-            rest.extend(format!(",{}", item.units(Some(&location.code), false)).bytes());
-        }
-        self.with_own_priority().for_each(|location| rest.extend(format!(",{}", location.priority).bytes()));
-        self.plain_in_use(false).for_each(|field| write_plain(&mut rest, reader, field, &item.profile));
+        row = self.currency.iter().fold(row, CsvRow::number);
+        row = self.locations.iter().map(|location| item.units(Some(&location.code), false)).fold(row, CsvRow::number);
+        row = self.with_own_priority().map(|location| location.priority).fold(row, CsvRow::number);
+        row = self.plain_in_use(false).fold(row, plain);
         if self.balances {
-            rest.extend(format!(",{},{}", item.promised, item.owed).bytes());
+            row = row.number(item.promised).number(item.owed);
         }
         if self.parts {
-            rest.push(b',');
-            if item.is_kit() {
-                write_spreadsheet_text(&mut rest, &write_parts(&item.parts()));
-            }
+            row = row.encoded(&write_parts(&item.parts()));
         }
         if self.has_state(reader) {
-            rest.extend(format!(",{}", item.state()).bytes());
+            row = row.number(item.state());
         }
         if self.has_kept_units() {
-            rest.extend(format!(",{}", self.kept_units(item)).bytes());
+            row = row.number(self.kept_units(item));
         }
         for place in self.unsold_places() {
-            rest.push(b',');
-            if !item.unsold.is_empty() {
-                rest.extend(format!("{} of {}", item.unsold_units(place), item.units(place, false)).bytes());
-            }
+            let unsold = || format!("{} of {}", item.unsold_units(place), item.units(place, false));
+            row = row.optional_number((!item.unsold.is_empty()).then(unsold));
         }
-        self.plain_in_use(true).for_each(|field| write_plain(&mut rest, reader, field, &item.profile));
-        write_cells(to, reader, item.item_number, [&item.title, &item.topic], &String::from_utf8_lossy(&rest));
-        self.separate(to, start);
+        if self.has_guard(reader) {
+            row = row.number(true);
+        }
+        self.plain_in_use(true).fold(row, plain)
     }
 
     /// The item's available and held units, without promised and owed units. An import adds both numbers to the stock.
@@ -252,13 +250,5 @@ impl ExportColumns {
 
     fn in_use<T>(&self, all: [T; PROFILE_COLUMNS.len()]) -> impl Iterator<Item = T> {
         all.into_iter().zip(self.profile).filter_map(|(cell, is_used)| is_used.then_some(cell))
-    }
-}
-
-fn write_plain(to: &mut Vec<u8>, reader: For, field: &ItemField, profile: &Profile) {
-    to.push(b',');
-    match field.access {
-        Access::Text { get, .. } => get(profile).iter().for_each(|text| write_text(to, &identifier(text, reader), "")),
-        Access::Switch { get, .. } => to.extend(get(profile).to_string().bytes()),
     }
 }

@@ -104,6 +104,8 @@ pub enum Field {
     Unsold,
     /// The item's hash at the time of the export: see [`StoredItem::state`](crate::StoredItem::state).
     ExportedState,
+    /// The mark of a guarded file. Only its heading matters.
+    FormulaGuard,
 }
 
 /// The names by which `--column` refers to fields. The [`plain_fields`] have their names in their own table.

@@ -9,7 +9,7 @@ pub mod woocommerce;
 use self::declaration::BASE;
 pub use self::declaration::{Concern, Format, Locations, Rule, Variants};
 use crate::{
-    columns::{KEPT_COLUMN, STATE_COLUMN, UNSOLD_COLUMN},
+    columns::{GUARD_COLUMN, KEPT_COLUMN, STATE_COLUMN, UNSOLD_COLUMN},
     field::Field::{self, *},
 };
 
@@ -85,6 +85,7 @@ const OWN_FIELDS: &[(Field, &str)] = &[
     (KeptForOwed, KEPT_COLUMN),
     (Unsold, UNSOLD_COLUMN),
     (ExportedState, STATE_COLUMN),
+    (FormulaGuard, GUARD_COLUMN),
     (Currency, "currency"),
     (Price, "price"),
 ];

@@ -6,9 +6,12 @@ use catalog_model::v2::Location;
 
 use crate::{
     COLUMNS, ColumnChoice, Faults, HeaderRow, Options, Outline, OutlineColumn, OutlineRow, OutlineSheet, Places, Role,
-    Sheet, Unreadable, encodings, exponents,
+    Sheet, Unreadable,
+    columns::GUARD_COLUMN,
+    encodings, exponents,
     field::{Field, Target},
     formats::FORMATS,
+    guard::unguarded,
     header::{MAX_ABOVE, plain},
     header_line,
     heading_rows::Marked,
@@ -71,6 +74,7 @@ impl RawSheet {
         if !sheet.outline.sheets.is_empty() {
             sheet.add_sheets(first_sheet, others, options).map_err(refuse)?;
         }
+        sheet.remove_guard();
         sheet.remove_headings(options).map_err(refuse)?;
         if !sheet.headings.places.is_empty() {
             let name = |line: &Line| sheet.headings.places.split(line.number).0.unwrap_or_default().to_owned();
@@ -135,6 +139,18 @@ impl RawSheet {
             self.notes.extend(others.warning());
         }
         Ok(())
+    }
+
+    /// Restores the texts of a guarded export. In any other file, an apostrophe inside a text belongs to that text.
+    fn remove_guard(&mut self) {
+        if !self.headings.names.iter().any(|name| plain(name) == plain(GUARD_COLUMN)) {
+            return;
+        }
+        for cell in self.lines.iter_mut().flat_map(|line| &mut line.cells) {
+            if let Cow::Owned(text) = unguarded(&cell.raw) {
+                cell.raw = text.into();
+            }
+        }
     }
 
     fn remove_headings(&mut self, options: &Options) -> Result<(), String> {

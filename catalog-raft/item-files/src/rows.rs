@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Places,
-    columns::{BALANCE_COLUMNS, Column, PROFILE_COLUMNS, STATE_COLUMN, UNSOLD_COLUMN},
+    columns::{BALANCE_COLUMNS, Column, GUARD_COLUMN, PROFILE_COLUMNS, STATE_COLUMN, UNSOLD_COLUMN},
     escaping::shown,
     faults::Unreadable,
     header::{self, Header},
@@ -100,6 +100,7 @@ impl<R: Read> Rows<R> {
                 || matches!(&*header::plain(name), "location" | "parts")
                 || plain_fields().any(|field| header::plain(field.name) == header::plain(name))
                 || name == STATE_COLUMN
+                || header::plain(name) == header::plain(GUARD_COLUMN)
                 || name == UNSOLD_COLUMN
                 || BALANCE_COLUMNS.contains(&&**name)
                 || name.starts_with("on_hand:")

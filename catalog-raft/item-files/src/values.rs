@@ -6,6 +6,9 @@ use money::Currency;
 
 use crate::{escaping::shown, notes::WARNING, record::swallows_rows, remarks::Remark};
 
+/// The characters with which a formula starts in a spreadsheet.
+pub const FORMULA_SIGNS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
+
 /// Whether a character is invisible.
 pub fn is_blank(c: char) -> bool {
     c.is_whitespace() || matches!(c, '\0' | '\u{200b}' | '\u{2060}' | '\u{feff}')
@@ -13,7 +16,7 @@ pub fn is_blank(c: char) -> bool {
 
 /// Whether a spreadsheet would treat this text as a formula.
 pub fn is_formula(text: &str) -> bool {
-    text.starts_with(['\t', '\r', '\n']) || text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠'])
+    text.starts_with(['\t', '\r', '\n']) || text.trim_start().starts_with(FORMULA_SIGNS)
 }
 
 /// Whether an import would refuse this text as a sign of a damaged file, unless it is prefixed with an apostrophe.

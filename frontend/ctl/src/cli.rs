@@ -307,10 +307,14 @@ pub enum Command {
         /// The file to write, by default standard output. An existing file is replaced only if it has this export
         /// format, and only once the export is complete
         file: Option<PathBuf>,
-        /// Write CSV for a spreadsheet program: with a byte-order mark, CR LF line endings, and an apostrophe before
-        /// any text that looks like a formula. catalogctl import still reads the file correctly
+        /// Write CSV for editing in a spreadsheet: with a byte-order mark, CR LF line endings, and an apostrophe before
+        /// codes that look like numbers. catalogctl import still reads the file correctly
         #[arg(long)]
         for_spreadsheet: bool,
+        /// Write CSV for a program: without the apostrophes that keep a spreadsheet from running text as a formula. Do
+        /// not open such a file in a spreadsheet
+        #[arg(long, conflicts_with = "for_spreadsheet")]
+        raw: bool,
         /// Write decimal prices instead of minor units. point writes 12.50; comma writes 12,50, with semicolons between
         /// the cells
         #[arg(long, value_name = "point|comma", value_parser = import_plan::parse_decimal, conflicts_with = "location")]

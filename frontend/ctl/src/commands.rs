@@ -176,8 +176,8 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Webhook { action } => webhooks::webhook(&mut tools, action.unwrap_or(WebhookAction::List)).await,
         Command::Status { watch, production } => status::status(&mut tools, watch, production).await,
         Command::Import(args) => import::import(&mut tools, &args).await,
-        Command::Export { file, for_spreadsheet, prices, location } => {
-            export::export(&mut tools, file.as_deref(), for_spreadsheet, prices, location).await
+        Command::Export { file, for_spreadsheet, raw, prices, location } => {
+            export::export(&mut tools, file.as_deref(), export::reader(for_spreadsheet, raw), prices, location).await
         }
         Command::Bench(args) => bench::bench(&mut tools, &args).await,
         Command::Backup(wanted) => backup::backup(&mut tools, &wanted).await,

@@ -8,7 +8,6 @@ pub mod advice;
 pub mod cli;
 pub mod command_line;
 pub mod commands;
-pub mod csv;
 pub mod failure;
 pub mod find;
 pub mod http;

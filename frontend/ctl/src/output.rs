@@ -7,6 +7,7 @@ use std::{
 
 use clap::ValueEnum;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use item_files::CsvRow;
 use jiff::{Timestamp, tz::TimeZone};
 use serde::Serialize;
 pub use server_kit::output::note;
@@ -15,7 +16,7 @@ use server_kit::{
     text::{shown_json, shown_lines},
 };
 
-use crate::{csv::CsvRow, failure::Failure};
+use crate::failure::Failure;
 
 /// The output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]

@@ -2,11 +2,17 @@
 
 import { decimal } from "./format.js";
 
+/** What follows the start of a cell with a formula, or with a formula that has apostrophes already. */
+const FORMULA = String.raw`(?=[\s\0\x85\u200b\u2060"']*[=+\-@＝＋－＠])`;
+const AT_START = new RegExp(`^${FORMULA}`);
+const INSIDE = new RegExp(`([;\\t\\r\\n]|,(?='))${FORMULA}`, "g");
+
 /**
  * Quotes text for a CSV cell, and inserts an apostrophe wherever a spreadsheet would see the start of a formula. In
- * many locales, spreadsheets split at semicolons and ignore the quotes, so a cell can also start inside the text.
+ * many locales, spreadsheets split at semicolons and ignore the quotes, so a cell can also start inside the text. The
+ * rule is that of `guard.rs` in item-files, which writes all other CSV files.
  */
-export const textCell = (text = "") => text && `"${text.replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'").replaceAll('"', '""')}"`;
+export const textCell = (text = "") => text && `"${text.replace(INSIDE, "$1'").replace(AT_START, "'").replaceAll('"', '""')}"`;
 
 /**
  * Formats a variant's options like "Color: Blue, Size: M".

@@ -28,7 +28,8 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
         return Err(Refused::new(&BAD_REQUEST, "read can only be linearizable: write that, or leave read out"));
     }
     let reader = match call.query("for") {
-        None | Some("programs") => For::Programs,
+        None => For::Anyone,
+        Some("programs") => For::Programs,
         Some("spreadsheets") => For::Spreadsheets,
         Some(_) => return Err(Refused::new(&BAD_REQUEST, "the parameter for must be programs or spreadsheets")),
     };

@@ -247,8 +247,8 @@ parameters! {
     FileChangedItems = Query("changed_items", one_of(&["keep", "overwrite"]));
     /// Set this if a person can answer questions. Ambiguities are then returned as `questions` instead of `warnings`.
     FileAsk = Query("ask", flag());
-    /// Who reads the file. `spreadsheets` escapes text that a spreadsheet would interpret as a formula, a number or a
-    /// date.
+    /// Who reads the file. By default, text that a spreadsheet would run as a formula is escaped. `spreadsheets` also
+    /// escapes codes that look like numbers or dates. `programs` returns the raw file.
     ExportFor = Query("for", one_of(&["programs", "spreadsheets"]));
     /// Also ends the holds that contain the item.
     EndHolds = Query("end_holds", flag());

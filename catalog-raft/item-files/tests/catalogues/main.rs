@@ -3,6 +3,7 @@
 mod bad_rows;
 mod doubts;
 mod formats;
+mod guard;
 mod item_fields;
 mod kits;
 mod languages;

@@ -2,7 +2,7 @@
 
 use catalog_model::v2::Profile;
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
-use item_files::{Currency, ExportColumns, For, Options, Sheet, StoredItem};
+use item_files::{Options, Sheet, StoredItem};
 use money::Decimal;
 use proptest::{
     collection::{btree_map, vec},
@@ -12,7 +12,13 @@ use proptest::{
     test_runner::RngSeed,
 };
 
-use crate::{Shop, formats::*, says, systems::*};
+use crate::{
+    Shop,
+    formats::*,
+    guard::{READERS, export},
+    says,
+    systems::*,
+};
 
 fn written(cents: u64, [thousands, decimal]: [&str; 2], is_short: bool) -> String {
     let mut whole = (cents / 100).to_string();
@@ -94,12 +100,8 @@ proptest! {
     }
 
     #[test]
-    fn an_export_imports_as_the_same_catalogue(items in items(), reader in select(&[For::Programs, For::Spreadsheets])) {
-        let (mut columns, mut file) = (ExportColumns::new(Currency::from_code("EUR")), Vec::new());
-        items.iter().for_each(|item| columns.include(item));
-        columns.write_header(&mut file, reader);
-        items.iter().for_each(|item| columns.write_row(&mut file, reader, item));
-        prop_assert_eq!(Shop::with(&file).items(), items);
+    fn an_export_imports_as_the_same_catalogue(items in items(), reader in select(&READERS)) {
+        prop_assert_eq!(Shop::with(export(&items, reader, None)).items(), items);
     }
 
     #[test]

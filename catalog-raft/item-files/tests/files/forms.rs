@@ -1,7 +1,7 @@
 //! Generated items in all supported formats are read back unchanged, or refused with a reason.
 
 use fuzzing::fuzz;
-use item_files::{For, Row, write_header, write_row};
+use item_files::{Row, write_header, write_row};
 use proptest::{collection::vec, prelude::*, sample::select};
 
 use crate::{read, row, utf16};
@@ -138,12 +138,11 @@ fn ordinary_items_are_accepted_in_every_format() {
 
 #[test]
 fn written_items_are_read_back_unchanged() {
-    let readers = select(vec![For::Programs, For::Spreadsheets]);
-    fuzz("written files", (items(), readers), |(items, reader)| {
+    fuzz("written files", items(), |items| {
         let mut file = Vec::new();
-        write_header(&mut file, reader);
+        write_header(&mut file);
         for Row { item_number, title, topic, cost, quantity } in &items {
-            write_row(&mut file, reader, *item_number, [title, topic], [*cost, *quantity]);
+            write_row(&mut file, *item_number, [title, topic], [*cost, *quantity]);
         }
         match read(&file) {
             Ok((back, _)) => assert_eq!(back, items),

@@ -54,7 +54,7 @@ fn ambiguous_stock_is_refused() {
 
 #[test]
 fn written_stock_is_read_back() {
-    for reader in [For::Programs, For::Spreadsheets] {
+    for reader in [For::Anyone, For::Programs, For::Spreadsheets] {
         let mut file = Vec::new();
         let item = |title: &str, quantity, held, per_customer| StoredItem {
             item_number: quantity,

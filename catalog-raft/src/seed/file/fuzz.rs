@@ -2,7 +2,7 @@
 
 use catalog_model::{MAX_NUMBER, MAX_TITLE, MAX_TOPIC};
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
-use item_files::{For, write_header, write_row};
+use item_files::{write_header, write_row};
 use proptest::{collection::btree_map, collection::vec, prelude::*};
 
 use super::*;
@@ -24,9 +24,9 @@ fn items() -> impl Strategy<Value = Vec<NewItem>> {
 
 fn csv(items: &[NewItem]) -> Vec<u8> {
     let mut file = Vec::new();
-    write_header(&mut file, For::Programs);
+    write_header(&mut file);
     for NewItem { item_number, title, topic, cost, quantity, .. } in items {
-        write_row(&mut file, For::Programs, item_number.unwrap(), [title, topic], [*cost, *quantity]);
+        write_row(&mut file, item_number.unwrap(), [title, topic], [*cost, *quantity]);
     }
     file
 }

@@ -3,10 +3,10 @@
 use std::{cmp::Reverse, collections::BTreeMap};
 
 use http_api::json::{BasketLine, BasketPart, Order, OrderLine};
+use item_files::CsvRow;
 use server_kit::table::{Align, Columns};
 
 use super::lookup::Prices;
-use crate::csv::CsvRow;
 
 /// The columns of a basket's table. There is no unit price, because the units of one line may differ by a cent.
 const COLUMNS: [(&str, Align); 6] = [

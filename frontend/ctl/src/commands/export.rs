@@ -42,14 +42,22 @@ struct Opening {
     opens_at: String,
 }
 
+/// Who will read the export, according to `--for-spreadsheet` and `--raw`.
+pub fn reader(for_spreadsheet: bool, raw: bool) -> For {
+    match (for_spreadsheet, raw) {
+        (true, _) => For::Spreadsheets,
+        (_, true) => For::Programs,
+        _ => For::Anyone,
+    }
+}
+
 pub async fn export(
     tools: &mut Tools,
     file: Option<&Path>,
-    for_spreadsheet: bool,
+    reader: For,
     prices: Option<Decimal>,
     location: Option<String>,
 ) -> Result<(), Failure> {
-    let reader = if for_spreadsheet { For::Spreadsheets } else { For::Programs };
     if let Some(code) = &location
         && warehouse::locations(&tools.store).await?.iter().all(|known| known.code != *code)
     {

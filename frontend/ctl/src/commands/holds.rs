@@ -1,6 +1,7 @@
 //! `hold`, `holds`, `extend`, `release` and `buy --hold`.
 
 use http_api::json::{Hold, HoldChange, HoldPage, HoldPurchase, HoldState, NewHold};
+use item_files::CsvRow;
 use jiff::tz::TimeZone;
 use reqwest::Method;
 use server_kit::{table::Align, text::shown};
@@ -14,7 +15,6 @@ use super::{
 };
 use crate::{
     cli,
-    csv::CsvRow,
     failure::Failure,
     http::{RequestError, StoreRequest, path_with},
     key::{self, Key},
@@ -200,7 +200,7 @@ impl Listed<7> for Hold {
         let hold = CsvRow::default().text(&*self.id).text(&*self.time).text(&*state(self).to_string());
         let hold =
             hold.number(self.seconds_left).number(position).text(self.customer.as_deref()).text(self.note.as_deref());
-        let rows = self.lines.iter().map(|line| orders::with_line(hold.clone(), line, prices).options(&line.options));
+        let rows = self.lines.iter().map(|line| orders::with_line(hold.clone(), line, prices).options(&line.options.0));
         rows.map(|row| row.text(self.reference.as_deref())).collect()
     }
 }

@@ -5,6 +5,7 @@
 use std::time::Duration;
 
 use http_api::json::{ChangeAt, JournalEntry, JournalLine, JournalPage};
+use item_files::CsvRow;
 use server_kit::table::Align;
 use tokio::time::sleep;
 
@@ -15,7 +16,6 @@ use super::{
 };
 use crate::{
     cli::Journal,
-    csv::CsvRow,
     failure::{Exit, Failure},
     http::StoreRequest,
 };

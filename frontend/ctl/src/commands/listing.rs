@@ -1,12 +1,12 @@
 //! Prints a list page by page: as a table, as JSON lines, or as CSV.
 
+use item_files::CsvRow;
 use jiff::{Timestamp, tz::TimeZone};
 use serde::{Serialize, de::DeserializeOwned};
 use server_kit::table::{Align, Columns};
 
 use super::{Tools, lookup::Prices};
 use crate::{
-    csv::CsvRow,
     failure::Failure,
     http::{StoreRequest, path_with},
     output::Format,

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use http_api::json::{Order, OrderLine, OrderPage, ReportedLine, UnitsToShip};
+use item_files::CsvRow;
 use server_kit::{table::Align, text::shown};
 
 use super::{
@@ -12,7 +13,7 @@ use super::{
     orders::{in_short, ordered_items, state, to_ship, waiting_for, with_line},
     reported,
 };
-use crate::{cli::Orders, csv::CsvRow, failure::Failure};
+use crate::{cli::Orders, failure::Failure};
 
 pub async fn list(tools: &mut Tools, args: &Orders) -> Result<(), Failure> {
     let mut filters = vec![
@@ -109,7 +110,7 @@ impl Listed<5> for Order {
             let returned = self.returned.iter().find(|units| Some(units.item_number) == item);
             with_line(order.clone(), line, prices)
                 .number(baskets::returned_of_row(self, at).or(returned.map(|units| units.quantity)).unwrap_or(0))
-                .options(&line.options)
+                .options(&line.options.0)
                 .optional_number(self.to_ship.as_ref().map(|all| units_of_row(self, at, all)))
                 .text(self.reference.as_deref())
                 .number(line.list_cost.map(|cost| prices.decimal(cost)).unwrap_or_default())

@@ -1,6 +1,7 @@
 //! `buy`, and the printing of a single order.
 
 use http_api::json::{BasketLine, NewLine, NewOrder, Order, OrderLine, OrderState, Shipment, UnitsToShip};
+use item_files::CsvRow;
 use reqwest::Method;
 use server_kit::{
     table::{Align, Columns},
@@ -15,7 +16,6 @@ use super::{
 };
 use crate::{
     cli::{Buy, BuyerOptions, Charge, SaleLine, SaleWord, sale_lines},
-    csv::CsvRow,
     failure::Failure,
     http::{RequestError, StoreRequest, path_with},
     key::{self, Key},

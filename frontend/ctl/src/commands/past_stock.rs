@@ -4,13 +4,13 @@ use http_api::{
     json::{Incompleteness, ShelfRow, StockReport},
     page::MAX_PAGE,
 };
+use item_files::CsvRow;
 use jiff::Timestamp;
 use server_kit::table::{Align, Columns};
 
 use super::{Tools, lookup::Prices};
 use crate::{
     cli::PastStock,
-    csv::CsvRow,
     failure::Failure,
     output::{Format, note, percent_bar},
 };
@@ -102,7 +102,7 @@ fn csv_row(day: &str, row: &ShelfRow, prices: Prices) -> CsvRow {
         .number(row.item_number)
         .text(row.sku.as_deref())
         .text(row.title.as_deref())
-        .options(&row.options)
+        .options(&row.options.0)
         .text(row.location.as_str())
         .number(row.on_shelf)
         .number(row.committed)

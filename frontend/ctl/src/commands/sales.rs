@@ -6,13 +6,13 @@ use http_api::{
     json::{SalesGrouping, SalesReport, SalesRow, SalesTotals},
     page::MAX_PAGE,
 };
+use item_files::CsvRow;
 use jiff::{Timestamp, civil::Time, tz::TimeZone};
 use server_kit::table::{Align, Columns};
 
 use super::{Tools, listing::Query, lookup::Prices};
 use crate::{
     cli::Sales,
-    csv::CsvRow,
     failure::Failure,
     output::{Format, note, spinner},
 };
@@ -208,7 +208,7 @@ fn csv_rows(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow
         }
         let discounted = row.discounted.map_or(0, |discounts| discounts.amount);
         let cells = cells.text(prices.code());
-        let cells = if row.item_number.is_some() { cells.options(&row.options) } else { cells };
+        let cells = if row.item_number.is_some() { cells.options(&row.options.0) } else { cells };
         cells
             .number(prices.decimal(row.refunded.map_or(0, |refunds| refunds.amount)))
             .number(prices.decimal(row.corrected.map_or(0, |corrections| corrections.amount)))

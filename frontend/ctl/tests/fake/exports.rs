@@ -72,3 +72,14 @@ fn an_export_replaces_only_item_files_and_keeps_their_mode_and_links() {
     assert!(link.is_symlink() && fs::read_to_string(hard_link).expect("a file").ends_with(",99\n"));
     assert_eq!(file.metadata().expect("a file").permissions().mode() & 0o777, 0o662);
 }
+
+#[test]
+fn an_export_is_guarded_unless_a_program_asks_for_the_raw_file() {
+    let store = FakeStore::open(0);
+    store.state().add(1, "Cup;=2+2;blue", "=t");
+    let raw = run(&store, "export --raw").expect(0).prints("quantity\n1,\"Cup;=2+2;blue\",=t,").out;
+    let guarded = run(&store, "export").expect(0).prints(",formula_guard\n1,\"Cup;'=2+2;blue\",\"'=t\",").out;
+    let copy = FakeStore::open(0);
+    crate::ctl_with_input(&copy, &["import", "-"], &guarded).expect(0);
+    assert_eq!(run(&copy, "export --raw").expect(0).out, raw);
+}
