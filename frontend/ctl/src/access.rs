@@ -3,12 +3,9 @@
 
 use std::path::{Path, PathBuf};
 
-use clap::Args;
-use cluster_config::Layout;
-use reqwest::{
-    Certificate, ClientBuilder,
-    header::{AUTHORIZATION, HeaderValue},
-};
+use clap::{Args, builder::BoolishValueParser};
+use cluster_config::{Layout, layout::is_loopback};
+use reqwest::{Certificate, ClientBuilder, Url, header::HeaderValue};
 use server_kit::security::transport;
 
 use crate::failure::Failure;
@@ -24,23 +21,31 @@ pub struct Access {
     /// authorities are trusted too
     #[arg(long, global = true, value_name = "FILE", env = "CATALOG_STORE_CA")]
     pub ca: Option<PathBuf>,
+    /// Use plain HTTP for an address without a scheme, and send the access token over it, even to another machine.
+    /// Anyone on the network can then read the token
+    #[arg(long, global = true, env = "CATALOG_STORE_ALLOW_HTTP", value_parser = BoolishValueParser::new())]
+    pub allow_http: bool,
 }
 
 impl Access {
-    /// Configures an HTTP client with the access token, the client certificate and the trusted certificate authorities.
+    /// The value of the `Authorization` header, if there is an access token.
+    pub fn authorization(&self) -> Result<Option<HeaderValue>, Failure> {
+        let Some(token) = self.token.as_deref().map(str::trim).filter(|token| !token.is_empty()) else {
+            return Ok(None);
+        };
+        let mut value = HeaderValue::try_from(format!("Bearer {token}"))
+            .map_err(|_| Failure::usage("the token must be one line, as catalogctl token add printed it"))?;
+        value.set_sensitive(true);
+        Ok(Some(value))
+    }
+
+    /// Configures an HTTP client with the client certificate and the trusted certificate authorities.
     pub fn apply(
         &self,
-        mut client: ClientBuilder,
+        client: ClientBuilder,
         layout: Option<&Layout>,
         is_https: bool,
     ) -> Result<ClientBuilder, Failure> {
-        if let Some(token) = self.token.as_deref().map(str::trim).filter(|token| !token.is_empty()) {
-            let value = HeaderValue::try_from(format!("Bearer {token}"));
-            let mut value =
-                value.map_err(|_| Failure::usage("the token must be one line, as catalogctl token add printed it"))?;
-            value.set_sensitive(true);
-            client = client.default_headers([(AUTHORIZATION, value)].into_iter().collect());
-        }
         if !is_https {
             // An empty list keeps reqwest from loading the system's certificate authorities, which a container may
             // lack.
@@ -56,6 +61,12 @@ impl Access {
         let file = self.ca.clone().or(of_layout.filter(|file| file.exists()));
         Ok(client.tls_certs_merge(file.as_deref().map(authorities).transpose()?.unwrap_or_default()))
     }
+}
+
+/// Whether a request to `url` would cross a network unencrypted.
+pub fn is_exposed(url: &str) -> bool {
+    let is_local = |url: &Url| url.host_str().is_some_and(|host| is_loopback(host.trim_matches(['[', ']'])));
+    !Url::parse(url).is_ok_and(|url| url.scheme() == "https" || is_local(&url))
 }
 
 fn authorities(file: &Path) -> Result<Vec<Certificate>, Failure> {

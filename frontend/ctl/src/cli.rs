@@ -42,7 +42,7 @@ pub use self::{
     reports::*,
     security::*,
     shop::*,
-    values::{CountOptions, CustomerLimit, KeyOption, ReasonOption},
+    values::{CountOptions, CustomerLimit, KeyOption, LostOption, ReasonOption},
     warehouse::*,
     webhooks::*,
 };
@@ -332,6 +332,13 @@ pub enum Command {
     /// Back up continuously, to a folder or an S3 bucket
     #[command(subcommand, long_about = archive::ARCHIVE, after_help = help::RESTORE)]
     Archive(ArchiveAction),
+    /// Let a restored store take orders again. Shows what to repair first, and asks for confirmation
+    #[command(after_help = help::RESTORE)]
+    Reopen {
+        /// Confirm without being asked. Required in scripts
+        #[arg(long)]
+        yes: bool,
+    },
     /// Show which version each replica runs, and finish or postpone an upgrade
     Upgrade {
         /// finish enables the new version's features; no replica can be rolled back afterwards. hold keeps the upgrade

@@ -26,6 +26,7 @@ pub mod orders;
 pub mod past_stock;
 mod reconciliation;
 pub mod refunds;
+mod reopen;
 pub mod reported;
 mod retention;
 pub mod returns;
@@ -52,7 +53,7 @@ use crate::{
     http::{Answer, RequestError, Store, StoreRequest},
     key::Key,
     output::Output,
-    warnings,
+    privacy, warnings,
 };
 
 #[derive(Debug)]
@@ -104,6 +105,7 @@ impl Tools {
 
 pub async fn run(cli: Cli) -> Result<(), Failure> {
     cli.check().map_err(Failure::usage)?;
+    privacy::protect_output(&cli.command);
     let out = Output::new(cli.output);
     let environment = |name: &str| std::env::var(name).ok();
     let timeout = std::time::Duration::from_secs(cli.timeout);
@@ -146,9 +148,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Shipment(action) => shipments::shipment(&mut tools, action).await,
         Command::Reallocate(args) => shipments::reallocate(&mut tools, args).await,
         Command::Withdraw(args) => edits::withdraw(&mut tools, &args).await,
-        Command::Buy(Buy { hold: Some(hold), ahead, shipped, source, .. }) => {
-            holds::buy(&mut tools, &hold, ahead, shipped, source.fields().0).await
-        }
+        Command::Buy(ref args @ Buy { hold: Some(ref hold), .. }) => holds::buy(&mut tools, hold, args).await,
         Command::Buy(args) => orders::buy(&mut tools, &args).await,
         Command::Hold(hold) => holds::hold(&mut tools, &hold).await,
         Command::Holds(Holds { id: Some(id), follow, .. }) => holds::show(&mut tools, &id, follow).await,
@@ -181,6 +181,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         }
         Command::Bench(args) => bench::bench(&mut tools, &args).await,
         Command::Backup(wanted) => backup::backup(&mut tools, &wanted).await,
+        Command::Reopen { yes } => reopen::reopen(&mut tools, yes).await,
         Command::Upgrade { action } => upgrade::upgrade(&mut tools, action).await,
         Command::Snapshot { node } => operate::snapshot(&mut tools, &node).await,
         Command::TransferLeader { node, force } => operate::transfer_leader(&mut tools, node.as_deref(), force).await,

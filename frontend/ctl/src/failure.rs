@@ -27,7 +27,7 @@ pub const STATUSES: [(u8, &str); 6] = [
     (2, "the command line is wrong"),
     (
         3,
-        "the store cannot be reached, or stays unavailable; nothing was done, but an import, or a command for several items, keeps the parts that it has finished",
+        "the store cannot be reached, stays unavailable, or is closed after a restore; nothing was done, but an import, or a command for several items, keeps the parts that it has finished",
     ),
     (
         4,

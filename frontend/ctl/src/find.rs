@@ -8,7 +8,10 @@ use cluster_config::Layout;
 use local_cluster::run_folder;
 use reqwest::Url;
 
-use crate::{access::Access, failure::Failure};
+use crate::{
+    access::{Access, is_exposed},
+    failure::Failure,
+};
 
 /// The environment variable with the comma-separated addresses of front ends.
 pub const ADDRESS: &str = "CATALOG_STORE_ADDRESS";
@@ -31,7 +34,7 @@ pub struct ClusterOptions {
     #[arg(short = 'c', long = "config", global = true, value_name = "N|PATH")]
     pub config: Option<String>,
     /// Addresses of front ends to connect to, as host:port, http://host:port or https://host:port, separated by commas.
-    /// If a front end is down, the next one is tried
+    /// host:port means HTTPS, unless the host is this machine's loopback. If a front end is down, the next one is tried
     #[arg(short = 'a', long, global = true, value_name = "ADDRESS", value_delimiter = ',')]
     pub address: Vec<String>,
     /// The data folder of a local cluster that was started with `cluster-config up`. That cluster is used if no other
@@ -101,11 +104,11 @@ impl ClusterOptions {
             return of_layout(config);
         }
         if !self.address.is_empty() {
-            return of_addresses(&self.address);
+            return of_addresses(&self.address, self.access.allow_http);
         }
         if let Some(addresses) = variable(ADDRESS) {
             let addresses: Vec<String> = addresses.split(',').map(str::to_owned).collect();
-            return of_addresses(&addresses);
+            return of_addresses(&addresses, self.access.allow_http);
         }
         of_layout(&variable(CONFIG).map_or_else(|| self.default_layout(), Ok)?)
     }
@@ -129,13 +132,13 @@ fn of_layout(selector: &str) -> Result<Cluster, Failure> {
     Ok(Cluster { fronts, timeout, layout: Some(layout), name: format!("layout {selector}"), access: Access::default() })
 }
 
-fn of_addresses(addresses: &[String]) -> Result<Cluster, Failure> {
-    let fronts = addresses.iter().map(|address| front(address.trim())).collect::<Result<Vec<_>, _>>()?;
+fn of_addresses(addresses: &[String], allow_http: bool) -> Result<Cluster, Failure> {
+    let fronts = addresses.iter().map(|address| front(address.trim(), allow_http)).collect::<Result<Vec<_>, _>>()?;
     Ok(Cluster { fronts, layout: None, timeout: TIMEOUT, name: addresses.join(", "), access: Access::default() })
 }
 
 /// Validates an address, and returns it as a base URL such as `http://host:port`, without a trailing slash.
-fn front(address: &str) -> Result<String, Failure> {
+fn front(address: &str, allow_http: bool) -> Result<String, Failure> {
     let wrong = |why: &str| Failure::usage(format_args!("`{address}` {why}; write host:port, as in 127.0.0.1:35303"));
     let scheme = if address.starts_with("https://") { "https://" } else { "http://" };
     let rest = address.strip_prefix(scheme);
@@ -148,7 +151,8 @@ fn front(address: &str) -> Result<String, Failure> {
     if rest.is_none() && (url.port().is_none() && !text.ends_with(":80") || url.path() != "/") {
         return Err(wrong("has no port"));
     }
-    Ok(text)
+    let is_https = rest.is_none() && !allow_http && is_exposed(&text);
+    Ok(if is_https { text.replacen("http", "https", 1) } else { text })
 }
 
 #[cfg(test)]
@@ -175,8 +179,8 @@ mod tests {
         };
         let layout_3 = fronts(&named(Some("3"), &[]), &|_| None);
         assert_eq!(fronts(&named(Some("4"), &[]), &both), "http://127.0.0.1:35303");
-        assert_eq!(fronts(&named(None, &["a:9", "b:8"]), &both), "http://a:9 http://b:8");
-        assert_eq!(fronts(&named(None, &[]), &both), "http://h:1 http://i:2");
+        assert_eq!(fronts(&named(None, &["a:9", "b:8"]), &both), "https://a:9 https://b:8");
+        assert_eq!(fronts(&named(None, &[]), &both), "https://h:1 http://i:2");
         assert_eq!(fronts(&named(None, &[]), &only_config), layout_3);
         assert_eq!(fronts(&named(None, &[]), &|_| Some(String::new())), "http://127.0.0.1:35303");
     }
@@ -192,10 +196,15 @@ mod tests {
             ("http://h", "http://h"),
             ("http://h/store/", "http://h/store"),
             ("https://h:1/", "https://h:1"),
-            ("h:80", "http://h:80"),
+            ("h:80", "https://h:80"),
+            ("localhost:1", "http://localhost:1"),
+            ("192.0.2.1:1", "https://192.0.2.1:1"),
         ] {
             assert_eq!(named(None, &[good]).find(|_| None).expect(good).fronts, [expected]);
         }
+        let mut plain = named(None, &["h:1", "https://i:2"]);
+        plain.access.allow_http = true;
+        assert_eq!(plain.find(|_| None).expect("a place").fronts, ["http://h:1", "https://i:2"]);
         assert_eq!(named(Some("4"), &["h:1"]).find(|_| None).expect_err("named twice").status(), 2);
         assert_eq!(named(Some("99"), &[]).find(|_| None).expect_err("no layout").status(), 2);
     }

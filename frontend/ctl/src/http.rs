@@ -4,6 +4,7 @@
 //! day, and of an order forever, so a retried write takes effect once.
 
 mod attempt;
+mod client;
 mod hedge;
 mod request;
 
@@ -13,7 +14,6 @@ use std::{
 };
 
 use catalog_net::backoff::Backoff;
-use reqwest::Client;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep};
 
@@ -23,12 +23,11 @@ use self::{
 };
 pub use self::{
     attempt::{Answer, distrust},
+    client::Client,
     request::{RequestError, StoreRequest, path_with},
 };
 use crate::{advice, failure::Failure, find::Cluster, output::note, problem::Problem};
 
-/// Time limit for opening a connection.
-const CONNECT: Duration = Duration::from_secs(2);
 /// The pause before the next round of attempts, after all front ends have been tried.
 const PAUSES: Backoff = Backoff::new(Duration::from_millis(50), Duration::from_secs(1));
 /// A request is retried only if at least this much time is left for the response. With less, the retry would only turn
@@ -47,30 +46,10 @@ pub struct Store {
     timeout: Duration,
 }
 
-/// Builds an HTTP client that uses no proxy, follows no redirects, and does not retry on its own.
-pub fn client(cluster: &Cluster) -> Result<Client, Failure> {
-    cluster
-        .access
-        .apply(Client::builder(), cluster.layout.as_ref(), cluster.scheme() == "https")?
-        .no_proxy()
-        .tcp_nodelay(true)
-        .connect_timeout(CONNECT)
-        .redirect(reqwest::redirect::Policy::none())
-        .retry(reqwest::retry::never())
-        .build()
-        .map_err(|error| {
-            let advice = match cluster.scheme() {
-                "https" => "name the cluster's ca.crt with --ca, or install the system's authorities (ca-certificates)",
-                _ => "run it again",
-            };
-            Failure::unavailable(format_args!("cannot create an HTTP client: {}; {advice}", attempt::cause(&error)))
-        })
-}
-
 impl Store {
     /// Creates a client for `cluster`. `timeout` limits each request, including its retries.
     pub fn new(cluster: Cluster, timeout: Duration) -> Result<Self, Failure> {
-        Ok(Self { http: client(&cluster)?, cluster, at: AtomicUsize::new(0), hedges: Hedges::default(), timeout })
+        Ok(Self { http: Client::new(&cluster)?, cluster, at: AtomicUsize::new(0), hedges: Hedges::default(), timeout })
     }
 
     /// Time limit for one request, including its retries.
@@ -120,23 +99,21 @@ impl Store {
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
             let attempt = self.attempt(request, left.min(self.cluster.timeout), &mut doubt).await;
+            let may_be_done = doubt.is_some() || request.is_repeated;
             let (why, mut wait) = match attempt {
                 Attempt::Answered(answer) => return Ok(Answer { doubt: doubt.is_some(), ..answer }),
-                // The request is too old for duplicate detection. This attempt did nothing, but an earlier attempt may
-                // have taken effect.
-                Attempt::Refused(problem) if problem.code == "expired" && (doubt.is_some() || request.is_repeated) => {
-                    return Err(request.without_outcome(doubt, &problem.detail));
+                Attempt::Refused(problem) if problem.is_blocked() || problem.code == "expired" && may_be_done => {
+                    return Err(RequestError::Unrepeatable { problem, doubt: may_be_done });
                 }
-                // A refusal for a missing permission or a blocked request does not show whether an earlier attempt took
-                // effect: the token may have been removed, or the block added, in between.
+                // A refusal for a missing permission does not show whether an earlier attempt took effect: the token
+                // may have been removed in between.
                 Attempt::Refused(problem)
-                    if matches!(&*problem.code, "token-needed" | "not-permitted" | "request-blocked")
-                        && (doubt.is_some() || request.is_repeated) =>
+                    if matches!(&*problem.code, "token-needed" | "not-permitted") && may_be_done =>
                 {
                     return Err(request.without_outcome(doubt, &advice::of(&problem)));
                 }
                 Attempt::Refused(problem) => {
-                    return Err(RequestError::Refused { problem, doubt: doubt.is_some() || request.is_repeated });
+                    return Err(RequestError::Refused { problem, doubt: may_be_done });
                 }
                 Attempt::NotAFrontEnd(why) => return Err(request.without_outcome(doubt, &why)),
                 // Give up once every front end has been tried. Waiting does not fix a refused certificate, but another
@@ -204,7 +181,14 @@ impl Store {
     /// unknown.
     pub fn failed(&self, error: RequestError, hint: Option<&str>) -> Failure {
         match error {
-            RequestError::Refused { problem, .. } => Failure::refused(advice::of(&problem)),
+            RequestError::Refused { problem, .. } if problem.is_closed() => Failure::unavailable(advice::of(&problem)),
+            RequestError::Refused { problem, .. } | RequestError::Unrepeatable { problem, doubt: false } => {
+                Failure::refused(advice::of(&problem))
+            }
+            RequestError::Unrepeatable { problem, doubt: true } => Failure::unknown(format_args!(
+                "the outcome is unknown: {}; catalogctl orders and catalogctl journal show what took effect",
+                advice::of(&problem)
+            )),
             RequestError::CertificateRefused(why) => Failure::unavailable(format_args!("{why}; nothing was done")),
             RequestError::Unavailable(why) => Failure::unavailable(format_args!(
                 "{why}; nothing was done in {:.0} s: check {} with catalogctl status, or wait longer with --timeout",

@@ -14,6 +14,7 @@ pub mod http;
 pub mod import;
 pub mod key;
 pub mod output;
+mod privacy;
 pub mod problem;
 mod prompt;
 mod signals;

@@ -20,6 +20,16 @@ impl Problem {
         matches!(self.status, 401 | 403)
     }
 
+    /// Whether the operator has blocked the request, so that no retry can succeed.
+    pub fn is_blocked(&self) -> bool {
+        self.code == "request-blocked"
+    }
+
+    /// Whether the store takes no orders until an operator reopens it. Every front end says the same.
+    pub fn is_closed(&self) -> bool {
+        self.code == "store-closed"
+    }
+
     /// Whether this field is `true`.
     pub fn flag(&self, name: &str) -> bool {
         self.fields[name] == true

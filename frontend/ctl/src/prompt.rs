@@ -39,6 +39,17 @@ pub fn confirm(question: impl Display) -> Result<(), Failure> {
     if read_answer() == Some(true) { Ok(()) } else { Err(Failure::refused("nothing was changed")) }
 }
 
+/// Like [`confirm`], for a step that cannot be undone: a script fails with `refusal` unless it `has_consent` (`--yes`).
+pub fn require_consent(has_consent: bool, question: &str, refusal: &str) -> Result<(), Failure> {
+    if has_consent {
+        Ok(())
+    } else if can_ask() {
+        confirm(question)
+    } else {
+        Err(Failure::refused(refusal))
+    }
+}
+
 /// Asks for a line of text. Returns `None` at the end of the input.
 pub fn line(question: &str) -> Option<String> {
     let _ = write!(io::stderr(), "{question} ");

@@ -90,7 +90,7 @@ async fn trial(file: &Path, seed: u64) -> anyhow::Result<Trial> {
     fronts.rotate_left(host);
     let _entered = lab.enter(HOSTS[host]);
     let mut command = Command::new(binaries()?.join("catalogctl"));
-    command.args(["-a", &fronts.join(","), "--timeout", "60", "import"]).arg(file);
+    command.args(["-a", &fronts.join(","), "--allow-http", "--timeout", "60", "import"]).arg(file);
     let term_before = term(&store).await?;
     let import = async {
         let began = Instant::now();

@@ -7,8 +7,8 @@ use super::{
     ItemFilter, ItemRef, ProfileOptions, ReturnWord, SaleWord, SourceOptions, WaitOptions,
     baskets::amount,
     values::{
-        CountOptions, KeyOption, ReasonOption, buyer_text, channel_code, count, item_number, location_code, title,
-        topic,
+        CountOptions, KeyOption, LostOption, ReasonOption, buyer_text, channel_code, count, item_number, location_code,
+        title, topic,
     },
 };
 use crate::key;
@@ -70,6 +70,8 @@ pub struct Buy {
     #[command(flatten)]
     pub buyer: BuyerOptions,
     #[command(flatten)]
+    pub lost: LostOption,
+    #[command(flatten)]
     pub key: KeyOption,
 }
 
@@ -101,6 +103,8 @@ pub struct Hold {
     pub source: SourceOptions,
     #[command(flatten)]
     pub buyer: BuyerOptions,
+    #[command(flatten)]
+    pub lost: LostOption,
     #[command(flatten)]
     pub key: KeyOption,
 }

@@ -198,6 +198,7 @@ const BACKUP: Group = Group {
         ("archive verify -c shop/layout.toml --identity shop/archive.key", "A drill: prove that recovery works"),
         ("archive verify --all", "Check all stored objects, without the private key"),
         ("archive base", "Upload a full copy now, instead of waiting for the daily one"),
+        ("reopen", "After a restore: show the checklist, and then take orders again"),
     ],
 };
 

@@ -108,3 +108,18 @@ pub struct ReasonOption {
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub reason: Option<String>,
 }
+
+/// The option `--lost` of the commands that a closed store refuses.
+#[derive(Debug, Clone, Copy, Args)]
+pub struct LostOption {
+    /// Enter something that a restore has lost, while the store is still closed. In an open store, this changes nothing
+    #[arg(long)]
+    pub lost: bool,
+}
+
+impl LostOption {
+    /// The query parameter `lost=true`, if the option is set.
+    pub fn query(self) -> Option<(&'static str, String)> {
+        self.lost.then(|| ("lost", "true".to_owned()))
+    }
+}

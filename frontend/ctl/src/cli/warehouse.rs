@@ -4,7 +4,7 @@ use catalog_model::{MAX_NUMBER, v2::Sells};
 use clap::{Args, Subcommand, value_parser};
 
 use super::{
-    ItemRef, KeyOption, LineWord,
+    ItemRef, KeyOption, LineWord, LostOption,
     lines::returned_word,
     values::{ReasonOption, buyer_text, count, identifier, location_code},
 };
@@ -127,6 +127,8 @@ pub struct Ship {
     /// from entering the same shipment
     #[arg(long, value_name = "UNITS", value_parser = count())]
     pub if_shipped: Option<u64>,
+    #[command(flatten)]
+    pub lost: LostOption,
     #[command(flatten)]
     pub key: KeyOption,
 }

@@ -6,7 +6,7 @@ use futures::future::join_all;
 use hdrhistogram::Histogram;
 use http_api::json::ItemPage;
 use indicatif::ProgressBar;
-use reqwest::{Client, header::CONTENT_TYPE};
+use reqwest::{Method, header::CONTENT_TYPE};
 use serde::Serialize;
 use tokio::time::{Instant, interval};
 
@@ -14,7 +14,7 @@ use super::Tools;
 use crate::{
     cli::Bench,
     failure::Failure,
-    http::{StoreRequest, client, path_with},
+    http::{Client, StoreRequest, path_with},
     key,
     output::{bar, figures},
 };
@@ -88,7 +88,7 @@ pub async fn bench(tools: &mut Tools, args: &Bench) -> Result<(), Failure> {
     let fronts = &tools.store.cluster.fronts;
     let connections = (0..args.connections as usize).map(|at| {
         let front = fronts[at % fronts.len()].clone();
-        Ok(tokio::spawn(connection(client(&tools.store.cluster)?, front, load.clone())))
+        Ok(tokio::spawn(connection(Client::new(&tools.store.cluster)?, front, load.clone())))
     });
     let connections = connections.collect::<Result<Vec<_>, Failure>>()?;
     let progress = bar(args.seconds, "seconds:");
@@ -123,8 +123,8 @@ async fn connection(http: Client, front: String, load: Arc<Load>) -> [Counts; 2]
         let buys = rand::random_range(0..100) < load.buys;
         let request = if buys {
             let body = format!("{{\"lines\":[{{\"item_number\":{item},\"quantity\":1}}]}}");
-            let request = http.post(format!("{front}/v1/orders")).header("idempotency-key", key::fresh());
-            request.header(CONTENT_TYPE, "application/json").body(body)
+            let request = http.request(Method::POST, &format!("{front}/v1/orders"));
+            request.header("idempotency-key", key::fresh()).header(CONTENT_TYPE, "application/json").body(body)
         } else {
             http.get(format!("{front}/v1/items/{item}"))
         };

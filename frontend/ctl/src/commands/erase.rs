@@ -64,8 +64,6 @@ pub async fn erase_order(tools: &mut Tools, order: &str) -> Result<(), Failure> 
 
 /// Returns the failure of an erasure that stopped part of the way. Its exit status must not mean "nothing was done".
 fn interrupted(Erased { orders, holds, .. }: &Erased, error: RequestError) -> Failure {
-    let why = error.into_detail();
-    Failure::unknown(format_args!(
-        "the erasure stopped after {orders} orders and {holds} holds: {why}; run it again to finish"
-    ))
+    let why = error.into_detail_with("run it again to finish");
+    Failure::unknown(format_args!("the erasure stopped after {orders} orders and {holds} holds: {why}"))
 }

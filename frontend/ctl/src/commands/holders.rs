@@ -64,8 +64,8 @@ async fn release_in_steps(tools: &mut Tools, by: &str) -> Result<HoldsReleased, 
 /// Returns the failure of a `release --by` that stopped part of the way. Its exit status must not mean "nothing was
 /// done".
 fn interrupted(total: &HoldsReleased, error: RequestError) -> Failure {
-    let why = error.into_detail();
-    Failure::unknown(format_args!("the release stopped after {}: {why}; run it again to finish", counts(total)))
+    let why = error.into_detail_with("run it again to finish");
+    Failure::unknown(format_args!("the release stopped after {}: {why}", counts(total)))
 }
 
 fn counts(released: &HoldsReleased) -> String {

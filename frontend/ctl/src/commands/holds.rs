@@ -39,7 +39,8 @@ pub async fn hold(tools: &mut Tools, hold: &cli::Hold) -> Result<(), Failure> {
         claim_seconds: hold.waiting.claim_seconds.map(Into::into),
         wait_seconds: hold.waiting.wait_seconds.map(Into::into),
     });
-    let answer = super::items::write(tools, StoreRequest::post("/v1/holds", body, &key.text), &key).await?;
+    let request = StoreRequest::post(path_with("/v1/holds", hold.lost.query()), body, &key.text);
+    let answer = super::items::write(tools, request, &key).await?;
     if hold.waiting.wait {
         return report_place(tools, answer.json()?, hold.waiting.follow).await;
     }
@@ -76,21 +77,15 @@ fn state(hold: &Hold) -> HoldState {
     hold.state.unwrap_or(HoldState::Held)
 }
 
-pub async fn buy(
-    tools: &mut Tools,
-    hold: &str,
-    ahead: bool,
-    shipped: bool,
-    locations: Option<Vec<String>>,
-) -> Result<(), Failure> {
-    let path = path_with(&(key::path("/v1/holds", hold) + "/order"), orders::ahead_query(ahead));
-    let purchase = HoldPurchase { shipped: shipped.then_some(true), locations };
+pub async fn buy(tools: &mut Tools, hold: &str, args: &cli::Buy) -> Result<(), Failure> {
+    let path = orders::purchase_path(&(key::path("/v1/holds", hold) + "/order"), args);
+    let purchase = HoldPurchase { shipped: args.shipped.then_some(true), locations: args.source.fields().0 };
     let mut draft = Draft::new(Subject::Purchase, Method::POST, path, &purchase, Key::fresh());
     let sent = doubts::send(tools, &mut draft).await;
     let failed = |mut error: RequestError, _: &Key| {
         if let RequestError::Refused { problem, .. } = &mut error
             && problem.code == "out-of-stock"
-            && !ahead
+            && !args.ahead
         {
             problem.detail = format!("the hold has ended, and its units are sold: {}", problem.detail);
         }

@@ -221,6 +221,12 @@ impl Run<'_> {
                     })
                 }
                 Stopped::Failed(RequestError::Unavailable(why) | RequestError::CertificateRefused(why)) => Failure::unavailable(self.so_far(&why)),
+                Stopped::Failed(RequestError::Unrepeatable { problem, .. }) if !problem.is_blocked() => {
+                    Failure::unknown(self.so_far(send::EXPIRED))
+                }
+                Stopped::Failed(blocked @ RequestError::Unrepeatable { .. }) => {
+                    self.with_progress(self.tools.store.failed(blocked, None))
+                }
                 Stopped::Failed(RequestError::Unknown(why)) => Failure::unknown(self.so_far(&why)),
             })?;
         }
@@ -320,6 +326,7 @@ impl Run<'_> {
         match why {
             NotDone::Refused(refused) => Failure::refused(self.refused(&refused)),
             NotDone::Unavailable(why) => Failure::unavailable(self.so_far(&why)),
+            NotDone::Blocked(failure) => self.with_progress(failure),
             NotDone::Unknown(why) => Failure::unknown(self.so_far(&why)),
         }
     }

@@ -59,16 +59,16 @@ pub async fn buy(tools: &mut Tools, args: &Buy) -> Result<(), Failure> {
         channel,
         discount: args.discount.map(Into::into),
     };
-    let path = path_with("/v1/orders", ahead_query(args.ahead));
+    let path = purchase_path("/v1/orders", args);
     let mut draft = Draft::new(Subject::Purchase, Method::POST, path, &order, args.key.get());
     let sent = doubts::send(tools, &mut draft).await;
     let answer = sent.map_err(|stop| stop.into_failure(&draft, |error, key| not_bought(tools, error, key)))?;
     print(tools, &answer.json()?).await
 }
 
-/// Returns the query parameter `ahead=true`, which lets an order skip the waiting list, if `ahead` is set.
-pub fn ahead_query(ahead: bool) -> Option<(&'static str, String)> {
-    ahead.then(|| ("ahead", "true".to_owned()))
+/// Returns `path` with the query parameters of `--ahead` and `--lost`.
+pub fn purchase_path(path: &str, args: &Buy) -> String {
+    path_with(path, args.ahead.then(|| ("ahead", "true".to_owned())).into_iter().chain(args.lost.query()))
 }
 
 /// Converts a failed order into the command's failure. The store keeps the idempotency keys of orders forever, so the

@@ -25,13 +25,11 @@ pub async fn confirm(tools: &Tools, days: u32, has_consent: bool) -> Result<(), 
     let preview = count(tools, days).await?;
     note(describe(&preview));
     check_clock(&preview, days)?;
-    if has_consent {
-        Ok(())
-    } else if prompt::can_ask() {
-        prompt::confirm("erase this data immediately, and again every day? This cannot be undone")
-    } else {
-        Err(Failure::refused("nothing was changed: erasure cannot be undone, so add --yes to go ahead"))
-    }
+    prompt::require_consent(
+        has_consent,
+        "erase this data immediately, and again every day? This cannot be undone",
+        "nothing was changed: erasure cannot be undone, so add --yes to go ahead",
+    )
 }
 
 /// Fails if the store's clock is more than a day ahead of this machine's. Setting a retention period makes the store

@@ -16,7 +16,7 @@ use super::{
 use crate::{
     cli::{Correction, Reallocate, Ship, ShipmentAction},
     failure::Failure,
-    http::StoreRequest,
+    http::{StoreRequest, path_with},
     key,
     output::warn,
 };
@@ -36,7 +36,8 @@ pub async fn ship(tools: &mut Tools, args: Ship) -> Result<(), Failure> {
     let if_shipped = args.if_shipped.map(Into::into);
     let body =
         body(&NewShipment { lines, location: args.location, from: args.from, reference: args.reference, if_shipped });
-    let answer = write(tools, StoreRequest::post(path(&args.order), body, &key.text), &key).await?;
+    let request = StoreRequest::post(path_with(&path(&args.order), args.lost.query()), body, &key.text);
+    let answer = write(tools, request, &key).await?;
     let order: Order = answer.json()?;
     let cancelled: Vec<_> =
         order.shipments.iter().filter(|one| one.cancelled.is_some()).map(|one| one.id.to_string()).collect();

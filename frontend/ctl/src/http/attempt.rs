@@ -4,17 +4,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use catalog_net::{is_own_certificate_refused, tls_error};
-use reqwest::{
-    Client,
-    header::{HeaderMap, RETRY_AFTER},
-};
+use reqwest::header::{HeaderMap, RETRY_AFTER};
 use rustls::{
     CertificateError::{Expired, ExpiredContext, NotValidYet, NotValidYetContext},
-    Error::{InvalidCertificate, NoCertificatesPresented},
+    Error::{InvalidCertificate, InvalidMessage, NoCertificatesPresented},
 };
 use serde::de::DeserializeOwned;
 
-use super::request::StoreRequest;
+use super::{Client, request::StoreRequest};
 use crate::{failure::Failure, problem::Problem};
 
 #[derive(Debug, Clone)]
@@ -93,6 +90,7 @@ fn classify(front: &str, status: u16, headers: &HeaderMap, body: Bytes) -> Attem
         Some(problem) if problem.code == "index-not-ready" => {
             Attempt::Indexing(problem.fields["percent"].as_u64().unwrap_or(0), wait)
         }
+        Some(problem) if problem.is_closed() => Attempt::Refused(problem),
         Some(problem) if matches!(status, 408 | 429 | 503) => {
             // The server's advice is left out, because this program knows more about earlier attempts.
             let cause = problem.fields["reason"].as_str().unwrap_or(&problem.detail);
@@ -122,6 +120,9 @@ pub fn distrust(front: &str, error: &reqwest::Error) -> Option<String> {
             "renew its certificate, or correct this machine's clock"
         }
         InvalidCertificate(_) | NoCertificatesPresented => "check the address, or name its authority with --ca",
+        InvalidMessage(_) => {
+            return Some(format!("{front} does not use TLS: check the address, or write it with http://"));
+        }
         _ => return None,
     };
     Some(format!("{front} is not trusted ({}): {advice}", cause(error)))

@@ -1,8 +1,9 @@
 //! A request to the store, which can be sent to any front end.
 
 use bytes::Bytes;
-use reqwest::{Client, Method, RequestBuilder, header::CONTENT_TYPE};
+use reqwest::{Method, RequestBuilder, header::CONTENT_TYPE};
 
+use super::Client;
 use crate::problem::Problem;
 
 /// Why a request was not successful.
@@ -11,6 +12,13 @@ pub enum RequestError {
     Refused {
         problem: Problem,
         /// Whether an earlier attempt, whose response was lost, may have taken effect.
+        doubt: bool,
+    },
+    /// This attempt did nothing, and no retry can succeed or tell what an earlier one did: the operator has blocked the
+    /// request, or it is too old for duplicate detection.
+    Unrepeatable {
+        problem: Problem,
+        /// Whether an earlier attempt may have taken effect.
         doubt: bool,
     },
     /// The request had no effect. The text says why it failed.
@@ -25,8 +33,16 @@ impl RequestError {
     /// Returns what went wrong, without any advice.
     pub fn into_detail(self) -> String {
         match self {
-            Self::Refused { problem, .. } => problem.detail,
+            Self::Refused { problem, .. } | Self::Unrepeatable { problem, .. } => problem.detail,
             Self::Unavailable(why) | Self::CertificateRefused(why) | Self::Unknown(why) => why,
+        }
+    }
+
+    /// Returns what went wrong, followed by the advice `retry` unless the store has forbidden that.
+    pub fn into_detail_with(self, retry: &str) -> String {
+        match self {
+            Self::Unrepeatable { problem, .. } if problem.is_blocked() => problem.detail,
+            other => format!("{}; {retry}", other.into_detail()),
         }
     }
 }
@@ -100,7 +116,7 @@ impl StoreRequest {
 
     /// Builds the HTTP request for the front end with the base URL `front`.
     pub(super) fn to(&self, front: &str, http: &Client) -> RequestBuilder {
-        let mut request = http.request(self.method.clone(), format!("{front}{}", self.path));
+        let mut request = http.request(self.method.clone(), &format!("{front}{}", self.path));
         if let Some(body) = &self.body {
             request = request.header(CONTENT_TYPE, "application/json").body(body.clone());
         }

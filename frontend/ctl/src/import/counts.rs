@@ -244,6 +244,7 @@ async fn send(
             tracker.stock_progress().ended_holds += counted.ended_holds;
             return Ok(Ok(()));
         }
+        Err(error @ RequestError::Unrepeatable { doubt: true, .. }) => return Err(Stopped::Failed(error)),
         Err(RequestError::Unknown(why)) => return Err(unknown(why)),
         Err(RequestError::Refused { problem, .. }) => Ok(Err(problem)),
         Err(error) => Err(Stopped::Failed(error)),

@@ -22,6 +22,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::{batches::Batch, refusals};
 use crate::{
     advice,
+    failure::Failure,
     http::{RequestError, Store, StoreRequest},
     problem::Problem,
     warnings,
@@ -39,6 +40,8 @@ pub enum NotDone {
     Unavailable(String),
     /// The batch may or may not have been imported.
     Unknown(String),
+    /// The operator has blocked the batch, so running the import again cannot help.
+    Blocked(Failure),
 }
 
 /// The store's refusal of an import batch, with the rows that caused it.
@@ -104,6 +107,9 @@ pub async fn send(
     Ok((Imported::default(), skipped))
 }
 
+/// Why a batch has no outcome. The store's own message advises a new key, which an import does not let the user choose.
+pub const EXPIRED: &str = "a part of the file is too old for duplicate detection, and may have taken effect";
+
 async fn send_whole(store: &Store, batch: &Batch, key: &str, may_be_done: bool) -> Result<Imported, NotDone> {
     match store.send(&StoreRequest::post("/v1/items:batch", batch.body.clone(), key)).await {
         Ok(answer) => {
@@ -112,6 +118,10 @@ async fn send_whole(store: &Store, batch: &Batch, key: &str, may_be_done: bool) 
             answer.json().map_err(|_| NotDone::Unknown("the response could not be parsed".to_owned()))
         }
         Err(RequestError::Refused { problem, doubt }) => refused(store, batch, &problem, doubt || may_be_done).await,
+        Err(RequestError::Unrepeatable { problem, doubt }) if problem.is_blocked() => Err(NotDone::Blocked(
+            store.failed(RequestError::Unrepeatable { problem, doubt: doubt || may_be_done }, None),
+        )),
+        Err(RequestError::Unrepeatable { .. }) => Err(NotDone::Unknown(EXPIRED.to_owned())),
         Err(RequestError::Unknown(why)) => Err(NotDone::Unknown(why)),
         Err(error) if may_be_done => Err(NotDone::Unknown(error.into_detail())),
         Err(error) => Err(NotDone::Unavailable(error.into_detail())),
@@ -122,7 +132,7 @@ async fn refused(store: &Store, batch: &Batch, problem: &Problem, doubt: bool) -
     let refusal = refusal(batch, problem);
     match problem.code.as_str() {
         // The batch took too long to arrive, and expired. If it is sent again, the store treats it as a new batch.
-        "expired" if doubt => Err(NotDone::Unknown(problem.detail.clone())),
+        "expired" if doubt => Err(NotDone::Unknown(EXPIRED.to_owned())),
         "expired" => Err(NotDone::Unavailable(problem.detail.clone())),
         "number-taken" if doubt && refusal.count == batch.lines.len() as u64 => {
             let different = different(store, batch).await?;

@@ -6,6 +6,7 @@ mod backup_file;
 mod baskets;
 mod catalogues;
 mod channels;
+mod closed_store;
 mod commands;
 mod counts;
 mod debts;

@@ -41,11 +41,11 @@ fn the_journal_is_filtered_and_continued() {
 #[test]
 fn csv_has_no_formulas_and_a_cell_for_each_heading() {
     let store = with_orders();
-    run(&store, "hold 2 --customer =a").expect(0);
+    run(&store, "hold 2 --customer =a --note door;=1+1").expect(0);
     for (line, rows, cells) in [
         ("orders --customer @ada", 2, "partly-returned,\"'@ada\",\"a;b\",2,MUG,\"'=1+1\",3,0.05,0.15,EUR,1,,,,,19"),
         ("orders --item sku:MUG --state cancelled", 0, "order,time"),
-        ("holds", 1, "\"'=a\",,2,MUG,\"'=1+1\",1,0.07,0.07,EUR"),
+        ("holds", 1, "\"'=a\",\"door;'=1+1\",2,MUG,\"'=1+1\",1,0.07,0.07,EUR"),
         ("journal --item 2 --kind order", 1, "order,2,MUG,3,-3,0.05,,EUR,"),
         ("journal --kind return", 1, ",\"'+broken\",,,19"),
         ("sales --from 1970-01-01 --to 1970-01-02 --zone UTC", 2, "1970-01-01,5,0.25,2,0.10,3,0.15,EUR"),
@@ -54,6 +54,22 @@ fn csv_has_no_formulas_and_a_cell_for_each_heading() {
         let csv = run(&store, &format!("{line} -o csv")).expect(0).prints(cells).out;
         let commas: Vec<_> = csv.lines().map(|row| row.matches(',').count()).collect();
         assert!(csv.starts_with('\u{feff}') && commas == vec![commas[0]; 1 + rows], "{csv}");
+    }
+}
+
+#[test]
+fn a_new_file_with_customers_is_private_and_a_shared_log_stays_shared() {
+    use std::{fs::Permissions, io::Write, os::unix::fs::PermissionsExt};
+
+    let store = with_orders();
+    for (command, before, mode) in [("orders", "", 0o600), ("orders", "a log\n", 0o644), ("sales", "", 0o644)] {
+        let mut file = tempfile::tempfile().unwrap();
+        file.set_permissions(Permissions::from_mode(0o644)).unwrap();
+        file.write_all(before.as_bytes()).unwrap();
+        let mut program = program();
+        program.args(["-a", &store.address, command, "-o", "csv"]).stdout(file.try_clone().unwrap());
+        assert!(program.status().unwrap().success());
+        assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, mode, "{command} after {before:?}");
     }
 }
 

@@ -162,7 +162,37 @@ fn a_blocked_request_is_not_retried_and_denies_no_earlier_attempt() {
     ctl(&store, &["buy", "1"]).expect(1).says("catalogctl status lists the blocked requests");
     assert_eq!(store.state().received.len(), 1);
     store.reply_with([Reply::LoseAnswer, Reply::Refuse(422, "request-blocked", None)]);
-    ctl(&store, &["set-cost", "1", "9"]).expect(4);
+    ctl(&store, &["set-cost", "1", "9"]).expect(4).says("catalogctl status lists the blocked requests");
+}
+
+#[test]
+fn no_retry_is_advised_where_none_can_succeed() {
+    let store = FakeStore::open(3);
+    let file = "item_number,title,topic,cost,quantity\n9,a,t,1,1\n";
+    let refuse = |code| store.reply_with([Reply::ServeReads, Reply::Refuse(422, code, None)]);
+    let mut runs = Vec::new();
+    for code in ["request-blocked", "expired"] {
+        for line in ["buy 1 --key k", "hold 1 --key k", "set-cost 1 9 --key k"] {
+            refuse(code);
+            runs.push(crate::run(&store, line).expect(4).says("show what took effect"));
+        }
+    }
+    refuse("request-blocked");
+    runs.push(crate::ctl_with_input(&store, &["import", "-"], file).expect(1).says("0 of 1 rows are in"));
+    for run in runs {
+        assert!(!run.err.contains("again") && !run.err.contains("correct the file"), "{run:?}");
+    }
+}
+
+#[test]
+fn a_proxy_in_the_environment_gets_no_request() {
+    let store = FakeStore::open(1);
+    let proxy = FakeStore::open(1);
+    let mut command = crate::program();
+    command.envs(["http_proxy", "HTTP_PROXY", "ALL_PROXY"].map(|name| (name, format!("http://{}", proxy.address))));
+    command.env_remove("NO_PROXY").env_remove("no_proxy");
+    let output = command.args(["-a", &store.address, "--token", "t", "buy", "1"]).output().expect("it runs");
+    assert!(output.status.success() && proxy.state().received.is_empty(), "{output:?}");
 }
 
 #[test]

@@ -1,7 +1,14 @@
 //! `archive verify`: checks the archived objects against their checksums, then runs a drill, which is a real recovery
 //! in a scratch folder.
 
-use std::{fmt, fs::File, io::ErrorKind, path::Path, process::Stdio};
+use std::{
+    fmt,
+    fs::{File, Permissions},
+    io::ErrorKind,
+    os::unix::fs::PermissionsExt,
+    path::Path,
+    process::Stdio,
+};
 
 use anyhow::{Context, anyhow, ensure};
 use archive::{Forbidden, History, Identities, Keys, Listed, Unavailable};
@@ -67,9 +74,15 @@ pub(super) async fn verify(mut out: Output, subject: &Subject, options: &Verify)
     let identities = Identities::load(&options.identity).map_err(|error| Failure::usage(format_args!("{error:#}")))?;
     let scratch = options.scratch.clone().unwrap_or_else(std::env::temp_dir);
     let signal = interrupted();
-    let scratch = tempfile::Builder::new().prefix("catalog-drill-").tempdir_in(&scratch).map_err(|error| {
-        Failure::usage(format_args!("{} cannot be written: {error}; name another with --scratch", scratch.display()))
-    })?;
+    let private = Permissions::from_mode(0o700);
+    let scratch = tempfile::Builder::new().prefix("catalog-drill-").permissions(private).tempdir_in(&scratch).map_err(
+        |error| {
+            Failure::usage(format_args!(
+                "{} cannot be written: {error}; name another with --scratch",
+                scratch.display()
+            ))
+        },
+    )?;
     // Handle signals here, so that the scratch folder, which contains customer data, is removed on Ctrl-C too.
     let report = tokio::select! {
         report = run(subject, options, !identities.is_empty(), scratch.path()) => report.map_err(|error| {

@@ -2,11 +2,11 @@
 //! only an earlier backup or an empty file.
 
 use std::{
-    fs::{self, File, Metadata, Permissions},
+    fs::{self, DirBuilder, File, Metadata, Permissions},
     io::{self, IsTerminal},
     os::{
         fd::AsFd,
-        unix::fs::{FileTypeExt, MetadataExt, PermissionsExt, fchown},
+        unix::fs::{DirBuilderExt, FileTypeExt, MetadataExt, PermissionsExt, fchown},
     },
     path::{Path, PathBuf},
     time::Duration,
@@ -16,7 +16,7 @@ use rustix::fs::{FlockOperation, flock};
 use tempfile::NamedTempFile;
 
 use super::unwritable;
-use crate::{failure::Failure, output::note};
+use crate::{failure::Failure, output::note, privacy};
 
 /// The prefix of a temporary backup file's name. [`DRAFT_RANDOM`] random characters follow it.
 const DRAFT: &str = ".backup-";
@@ -87,11 +87,14 @@ impl Target {
     /// it. Only its owner can read that file, because it contains all customers' data.
     pub fn open(&self) -> io::Result<(File, Option<NamedTempFile>)> {
         let folder = match self {
-            Self::StandardOutput(file) | Self::Pipe(file) => return Ok((file.try_clone()?, None)),
+            Self::StandardOutput(file) | Self::Pipe(file) => {
+                privacy::protect(file);
+                return Ok((file.try_clone()?, None));
+            }
             Self::File(file) => parent(file),
             Self::Folder(folder) => folder,
         };
-        fs::create_dir_all(folder)?;
+        DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
         for path in fs::read_dir(folder)?.flatten().map(|entry| entry.path()) {
             if is_abandoned_draft(&path) && fs::remove_file(&path).is_ok() {
                 note(format_args!("removed {}, left by a backup that was killed", path.display()));
@@ -165,6 +168,17 @@ mod tests {
     use std::time::SystemTime;
 
     use super::*;
+
+    #[test]
+    fn a_redirected_backup_and_a_new_folder_are_private() {
+        let folder = tempfile::tempdir().unwrap();
+        let mode = |name: &str| folder.path().join(name).metadata().unwrap().mode() & 0o777;
+        let redirected = File::create(folder.path().join("file")).unwrap();
+        redirected.set_permissions(Permissions::from_mode(0o644)).unwrap();
+        Target::StandardOutput(redirected).open().unwrap();
+        Target::Folder(folder.path().join("new")).open().unwrap();
+        assert_eq!([mode("file"), mode("new")], [0o600, 0o700]);
+    }
 
     #[test]
     fn only_abandoned_drafts_are_removed() {

@@ -5,7 +5,6 @@ use std::{collections::BTreeMap, time::Duration};
 use catalog_model::protocol::DIFFERS;
 use futures::future::join_all;
 use http_api::symptoms::{Finding, Unready};
-use reqwest::Client;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use server_kit::{
     agreement::{self, ReplicaState},
@@ -17,7 +16,7 @@ use server_kit::{
     },
 };
 
-use crate::commands::Tools;
+use crate::{commands::Tools, http::Client};
 
 /// Timeout for one status request to a server.
 pub(super) const QUICK: Duration = Duration::from_secs(1);
