@@ -8,6 +8,7 @@ mod commands;
 mod customers;
 mod hoarding;
 mod operations;
+mod owners;
 mod profiles;
 mod rights;
 mod servers;

@@ -328,6 +328,7 @@ export interface ShopChange {
   erase_after_days?: number | null;
   confirm_erasure?: boolean | null;
   keep_prices?: boolean | null;
+  closed?: boolean | null;
 }
 
 export interface StockCount {

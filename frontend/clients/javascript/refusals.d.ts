@@ -60,6 +60,7 @@ export class NotFound extends Refused {}
 export class NotOnSale extends Refused {}
 export class NotOnShelf extends Refused {}
 export class NotOpen extends Refused {}
+export class NotOwner extends Refused {}
 export class NotPermitted extends Refused {}
 export class NotServed extends Refused {}
 export class NumberTaken extends Refused {}
@@ -80,6 +81,7 @@ export class SkuTaken extends Refused {}
 export class SourceIdTaken extends Refused {}
 export class StillWaiting extends Refused {}
 export class StockChanged extends Refused {}
+export class StoreClosed extends Refused {}
 export class TlsNeeded extends Refused {}
 export class TokenNeeded extends Refused {}
 export class TooLarge extends Refused {}

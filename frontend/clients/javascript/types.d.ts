@@ -526,6 +526,7 @@ export interface Shop {
   image_origins?: Array<string>;
   strict_stock?: boolean;
   erase_after_days?: number;
+  closed?: boolean;
 }
 
 export interface ShortLine {

@@ -487,6 +487,7 @@
  * @property {Array<string>} [image_origins]
  * @property {boolean} [strict_stock]
  * @property {number} [erase_after_days]
+ * @property {boolean} [closed]
  */
 
 /**

@@ -100,6 +100,8 @@ fn the_json_of_an_order_has_every_field() {
             // Only the rules need these, for the next version.
             "none_shipped",
             "may_be_renamed",
+            // Only the check of a reader's rights needs it.
+            "owner",
         ],
     );
 }

@@ -338,6 +338,7 @@ class ShopChange(TypedDict, total=False):
     erase_after_days: int | None
     confirm_erasure: bool | None
     keep_prices: bool | None
+    closed: bool | None
 
 
 class StockCount(TypedDict, total=False):

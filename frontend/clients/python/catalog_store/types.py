@@ -529,6 +529,7 @@ class Shop(Document):
     image_origins: list[str] | None
     strict_stock: bool | None
     erase_after_days: int | None
+    closed: bool | None
 
 
 class ShortLine(Document):
