@@ -1,14 +1,34 @@
-//! Parses TOML, and points out look-alike characters, such as typographic quotes, that come from pasting from a web
-//! page.
+//! Parses TOML with short errors, and points out look-alike characters, such as typographic quotes, that come from
+//! pasting from a web page.
 
 use serde::de::DeserializeOwned;
 
+/// The most characters of an error message. That is enough for the list of all keys that a layout may have.
+const MAX_ERROR_CHARS: usize = 1500;
+
 /// Parses a hand-edited TOML file. If the line with the error has a look-alike character, the error says so.
 pub fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
-    toml::from_str(text).map_err(|error| match error.span().and_then(|span| look_alike(text, span.start)) {
-        Some(hint) => format!("{hint}\n{error}"),
-        None => error.to_string(),
+    toml::from_str(text).map_err(|error| {
+        let mut message = error.to_string();
+        if message.len() > MAX_ERROR_CHARS {
+            // The first line has the position. The next ones quote the file's line, which is too long to help.
+            message = format!("{}: {}", message.lines().next().unwrap_or_default(), error.message());
+        }
+        let hint = error.span().and_then(|span| look_alike(text, span.start));
+        shorten(&hint.map_or_else(|| message.clone(), |hint| format!("{hint}\n{message}")))
     })
+}
+
+/// Leaves out the middle of a message that quotes a very long key or value. Its start has the position, and its end the
+/// advice.
+pub(crate) fn shorten(message: &str) -> String {
+    let count = message.chars().count();
+    if count <= MAX_ERROR_CHARS {
+        return message.to_owned();
+    }
+    let start = String::from_iter(message.chars().take(MAX_ERROR_CHARS / 6));
+    let end = String::from_iter(message.chars().skip(count - MAX_ERROR_CHARS / 2));
+    format!("{start}…{end}")
 }
 
 fn look_alike(text: &str, offset: usize) -> Option<String> {
