@@ -2,6 +2,7 @@
 //! settings.
 
 pub mod file;
+pub mod folder;
 pub mod hint;
 pub mod layout;
 pub mod syntax;

@@ -121,7 +121,7 @@ async fn each_machine_gets_its_own_keys_and_no_others() {
     let said = cluster.ctl(&["cert", "make"]).await;
     assert!(said.contains("hosts/two.invalid/ root@two.invalid:/etc/catalog-store/tls/"), "{said}");
     for (folder, expected) in [
-        ("tls", "ca.crt operator.crt operator.key"),
+        ("tls", ".gitignore ca.crt operator.crt operator.key"),
         ("tls-authority/hosts/one.invalid", "ca.crt catalog-1.crt catalog-1.key order-1.crt order-1.key"),
         ("tls-authority/hosts/two.invalid", "ca.crt frontend-1.crt frontend-1.key"),
     ] {

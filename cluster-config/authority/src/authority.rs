@@ -6,10 +6,10 @@
 
 use std::{
     collections::BTreeMap,
-    fs::{self, DirBuilder, File, Permissions},
+    fs::{self, File, Permissions},
     io::Write,
     net::IpAddr,
-    os::unix::fs::{DirBuilderExt, PermissionsExt},
+    os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     time::{Duration, SystemTime},
 };
@@ -18,6 +18,7 @@ use anyhow::{Context, ensure};
 use cluster_config::{
     Layout,
     file::{Replacement, unless_missing},
+    folder::{create_private, hide_from_git},
     layout::is_loopback,
 };
 use cluster_tls::{AUTHORITIES, Certificate, Credentials, KeyFiles, Pems, Principal, is_server_name, role_name};
@@ -71,8 +72,12 @@ impl<'a> Authority<'a> {
     pub fn open_or_make(layout: &'a Layout) -> anyhow::Result<Self> {
         let (folder, home) = folders(layout)?;
         if !folder.join(AUTHORITIES).exists() {
-            let made = DirBuilder::new().recursive(true).mode(0o700).create(&home);
-            made.with_context(|| format!("cannot make {}", home.display()))?;
+            // The servers' user may have to read the certificates' folder, so only git is kept out of it.
+            if !folder.exists() {
+                let made = fs::create_dir_all(&folder).and_then(|()| hide_from_git(&folder));
+                made.with_context(|| format!("cannot make {}", folder.display()))?;
+            }
+            create_private(&home).with_context(|| format!("cannot make {}", home.display()))?;
             let _lock = lock(&home)?;
             if !home.join(CURRENT).exists() {
                 write(&[(&home.join(CURRENT), &Signer::generate()?.pem(), SECRET)])?;

@@ -3,16 +3,20 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fs::{self, DirBuilder, File},
+    fs::{self, File},
     io::{BufReader, Read},
-    os::unix::fs::DirBuilderExt,
     path::{Component, Path, PathBuf},
     time::UNIX_EPOCH,
 };
 
 use anyhow::{Context, ensure};
 use cluster_authority::Authority;
-use cluster_config::{Layout, file::replace, layout::is_loopback};
+use cluster_config::{
+    Layout,
+    file::replace,
+    folder::{create_private, hide_from_git},
+    layout::is_loopback,
+};
 use cluster_tls::{AUTHORITIES, sha256};
 use serde::{Deserialize, Serialize};
 use server_kit::text::shell_word;
@@ -97,7 +101,7 @@ impl Bundle {
             text.len() as u64 <= MAX_BYTES,
             "a bundle holds at most 16 MiB: load large `items` with catalogctl import"
         );
-        DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+        create_private(folder)?;
         replace(&path, text, 0o600).with_context(|| format!("cannot write {}", path.display()))
     }
 }
@@ -177,6 +181,10 @@ pub fn write_all(layout: &Layout, authority: &Authority<'_>) -> anyhow::Result<P
     shared.entry(ARCHIVE_ENV.into()).and_modify(|text| *text = environment_file::for_systemd(text));
     let tls = relative(&layout.tls.as_ref().context("the layout has no [tls]: add that line at its end")?.folder)?;
     authority.complete(None)?;
+    // The archive's key shows that `init` made this folder. Up to 1.5.0, `init` did not hide the folder from git.
+    if top.join(ARCHIVE_KEY).exists() {
+        hide_from_git(top).with_context(|| format!("cannot write to {}", top.display()))?;
+    }
     let folder = top.join(MACHINES);
     let drill_key = top.join(DRILL_KEY);
     for host in hosts(layout) {

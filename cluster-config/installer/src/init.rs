@@ -13,6 +13,7 @@ use cluster_authority::Authority;
 use cluster_config::{
     ArchiveUrl, Layout, Right,
     file::replace,
+    folder::hide_from_git,
     layout::{edit, is_loopback},
 };
 use server_kit::{say, security::token_file, text::shell_word};
@@ -46,6 +47,9 @@ pub struct Init {
     /// which must be mounted on all machines.
     #[arg(long, value_name = "URL")]
     archive: Option<ArchiveUrl>,
+    /// Goes without an archive. Each machine then makes only hourly backups on its own disk, which are lost with it.
+    #[arg(long, conflicts_with = "archive")]
+    no_archive: bool,
     /// The folder to create.
     #[arg(long, value_name = "FOLDER", default_value = "shop")]
     out: PathBuf,
@@ -84,11 +88,17 @@ impl Init {
             ),
             _ => bail!("name one machine or three; cluster-config add --host grows the cluster later"),
         }
+        ensure!(
+            self.archive.is_some() || self.no_archive,
+            "without an archive, the only backups are on the disks that they should protect: add --archive s3://BUCKET/PREFIX \
+             or --archive file:///FOLDER, or --no-archive for a store that you can afford to lose"
+        );
         if let Some(ArchiveUrl::Folder(path)) = &self.archive { check_archive_path(path) } else { Ok(()) }
     }
 
     /// Writes the operator's folder and the bundles. Returns the new tokens for the shop's server and for staff.
     fn write(&self) -> anyhow::Result<[String; 2]> {
+        hide_from_git(&self.out)?;
         if let Some(ArchiveUrl::S3 { .. }) = self.archive {
             bucket::save(&self.out)?;
         }
@@ -111,6 +121,7 @@ impl Init {
 
     fn layout(&self, recipient: &str) -> anyhow::Result<String> {
         // The random cluster name lets `install` distinguish this store's bundles from those of another `init` run.
+        // `allow_new_store = false` keeps the servers of 1.5.0 from founding a store after a rollback.
         let mut text = format!(
             "# Edit the operator's copy. Then run cluster-config apply.\n\n\
              cluster = \"shop-{:08x}\"\nallow_new_store = false\nitems = \"{}\"\n",
@@ -172,7 +183,7 @@ impl Init {
             Vec::from_iter(self.hosts.iter().map(|it| format!("https://{}:{FRONT_PORT}", host::bracketed(it))));
         say!("\nPrograms connect to {}, and trust {}", fronts.join(","), self.path("tls/ca.crt"));
         match &self.archive {
-            None => say!("Without --archive, each machine only makes hourly backups on its own disk."),
+            None => say!("Without an archive, each machine only makes hourly backups on its own disk."),
             Some(ArchiveUrl::Folder(path)) => {
                 say!("Mount the same remote disk at {} on each machine first.", path.display())
             }

@@ -5,15 +5,13 @@ pub(crate) mod tokens;
 
 use std::{
     collections::BTreeMap,
-    fs::{self, DirBuilder},
-    io,
-    os::unix::fs::DirBuilderExt,
+    fs, io,
     path::{Path, PathBuf},
 };
 
 use anyhow::{Context, ensure};
 use cluster_authority::Authority;
-use cluster_config::{Layout, file::replace};
+use cluster_config::{Layout, file::replace, folder::create_private};
 use cluster_tls::AUTHORITIES;
 use server_kit::{say, security::token_file::Contents};
 
@@ -75,6 +73,7 @@ impl Pull {
             "the machines trust another certificate authority than this folder has, so nothing was changed. Use the copy that \
              exchanged it. If that is lost, move this folder away, and see \"The operator's folder\" in the manual"
         );
+        create_private(folder).with_context(|| format!("cannot make {}", folder.display()))?;
         let is_shared = |path: &Path| !path.starts_with(&tls) && path != folder.join(ARCHIVE_KEY);
         for (path, text) in files.iter().filter(|(path, _)| is_shared(path)) {
             update(if **path == folder.join(LAYOUT) { layout } else { path }, text)?;
@@ -132,6 +131,6 @@ fn update(path: &Path, text: &str) -> anyhow::Result<()> {
         Some(old) => say!("{} is the machines' now; yours is kept as {}", path.display(), keep_copy(path, &old)?),
         None => say!("{} is new", path.display()),
     }
-    path.parent().map(|folder| DirBuilder::new().recursive(true).mode(0o700).create(folder)).transpose()?;
+    path.parent().map(create_private).transpose()?;
     replace(path, text, 0o600).with_context(|| format!("cannot write {}", path.display()))
 }

@@ -2,9 +2,9 @@
 
 use std::{
     ffi::OsStr,
-    fs::{DirBuilder, File},
+    fs::{DirBuilder, File, Permissions},
     os::unix::{
-        fs::{DirBuilderExt, OpenOptionsExt, chown},
+        fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt, chown},
         process::CommandExt,
     },
     path::{Path, PathBuf},
@@ -73,8 +73,9 @@ pub fn prepare() -> anyhow::Result<User> {
     for (folder, mode) in [(DATA, 0o750), (BACKUPS, 0o700)] {
         let created = DirBuilder::new().recursive(true).mode(mode).create(folder);
         created.with_context(|| format!("cannot create {folder}"))?;
-        // A newly mounted disk belongs to root. Ignore errors: a file server may refuse `chown`, and the systemd units
-        // then report any missing access.
+        // A newly mounted disk belongs to root, and is open to all users. Ignore errors: a file server may refuse both
+        // changes, and the systemd units then report any missing access.
+        let _ = std::fs::set_permissions(folder, Permissions::from_mode(mode));
         let _ = chown(folder, Some(user.uid), Some(user.gid));
     }
     Ok(user)

@@ -35,6 +35,9 @@ fn a_refusal_has_advice_and_leaves_nothing() {
         ("a --archive file:///home/backups", "file:///mnt/backups"),
         ("a --archive s3://bucket", "export AWS_ACCESS_KEY_ID"),
         ("a --currency euros", "EUR"),
+        ("a", "or --no-archive"),
+        ("a b c", "or --no-archive"),
+        ("a --no-archive --archive file:///mnt/backups", "cannot be used with"),
     ] {
         let why = run(folder.path(), &format!("init {line}"), &[]).expect_err(line);
         assert!(why.contains(advice), "{line}: {why}");
@@ -72,9 +75,29 @@ fn a_machine_gets_its_own_keys_and_no_other_secret() {
 }
 
 #[test]
+fn git_takes_nothing_of_the_operators_folder() {
+    let folder = tempfile::tempdir().unwrap();
+    let git = |line: &str| {
+        let mut git = Command::new("git");
+        let output = git.current_dir(folder.path()).args(line.split(' ')).env_clear().output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    git("init --quiet");
+    fs::write(folder.path().join("README"), "").unwrap();
+    run(folder.path(), "init a --archive s3://bucket", KEY).unwrap();
+    assert_eq!(git("add --all --dry-run"), "add 'README'\n");
+
+    // The folder of 1.5.0 had no such file.
+    fs::remove_file(folder.path().join("shop/.gitignore")).unwrap();
+    run(folder.path(), "bundle", &[]).unwrap();
+    assert_eq!(git("add --all --dry-run"), "add 'README'\n");
+}
+
+#[test]
 fn a_bundle_changes_only_with_its_files_and_is_refused_if_damaged() {
     let folder = tempfile::tempdir().unwrap();
-    run(folder.path(), "init localhost", &[]).unwrap();
+    run(folder.path(), "init localhost --no-archive", &[]).unwrap();
     let shop = folder.path().join("shop");
     let path = shop.join("machines/localhost.bundle");
     let serial = || run(&shop, "-c layout.toml bundle", &[]).map(|_| Bundle::read(&path).unwrap().serial).unwrap();
@@ -93,7 +116,7 @@ fn a_bundle_changes_only_with_its_files_and_is_refused_if_damaged() {
 #[test]
 fn a_new_host_gets_all_three_servers_which_listen_on_every_address() {
     let folder = tempfile::tempdir().unwrap();
-    run(folder.path(), "init s1", &[]).unwrap();
+    run(folder.path(), "init s1 --no-archive", &[]).unwrap();
     let add = |hosts: &str| run(folder.path(), &format!("-c shop/layout.toml add {hosts}"), &[]);
     assert!(add("--host localhost").unwrap_err().contains("loopback"));
     assert!(add("--host s2").unwrap().contains("add one more machine"));
