@@ -28,6 +28,8 @@ USER 65532:65532
 VOLUME /var/lib/catalog-store
 
 FROM base AS catalog-raft
+# The mount point of the volume in which Compose keeps the note that a store was founded.
+COPY --from=build --chown=65532:65532 /src/image/data/ /var/lib/catalog-store-notes/
 # The command line too, for backups: clients do not reach the peer ports.
 COPY --from=build /src/image/programs/catalog-raft /src/image/programs/catalogctl /usr/local/bin/
 HEALTHCHECK --interval=5s --timeout=4s --start-period=60s CMD ["catalog-raft", "--check"]

@@ -83,7 +83,7 @@ baseline_commit = $(shell .ci/build/releases | awk '$$2 == "$(BASELINE)" { print
 
 # The tag of the container images.
 TAG ?= local
-# The address at which the containers' front end is published (127.0.0.1:35303).
+# The address at which the containers' front end is published (127.0.0.1:35303). Beyond loopback, it needs SECURE=yes.
 PUBLISH ?=
 # VOLUMES=yes makes `make compose-down` remove the data too.
 VOLUMES ?=
@@ -100,6 +100,7 @@ $(if $(filter-out source,$(ROCKSDB)),$(error ROCKSDB is source or empty, not $(R
 $(if $(filter-out long hosts simulation,$(SUITE))$(word 2,$(SUITE)),$(error SUITE is long, hosts or simulation, not $(SUITE)))
 $(if $(and $(filter cost,$(MAKECMDGOALS)),$(filter-out dist dev,$(PROFILE))),$(error PROFILE is dist or dev, not $(PROFILE)))
 $(if $(filter-out yes no,$(FORCE)),$(error FORCE is yes or no, not $(FORCE)))
+$(if $(filter-out yes no,$(VOLUMES)),$(error VOLUMES is yes or no, not $(VOLUMES)))
 force := $(if $(filter yes,$(FORCE)),--force)
 sick := $(if $(filter yes,$(SICK)),--sick)
 examples := $(if $(filter no,$(EXAMPLES)),--no-examples)
@@ -205,7 +206,7 @@ program = $(firstword $(wildcard $(INSTALLED) $(BUILT)/cluster-config))
 down: ## stops everything, keeps data
 	@if [ ! -x $(INSTALLED) ]; then echo 'nothing is running'; else $(INSTALLED) $(layout) down; fi
 
-clean: ## deletes the data and logs of a cluster that is down; backups stay
+clean: ## moves the data and logs of a cluster that is down to run/before.TIME, so that make up starts a new store
 	@if [ -z '$(program)' ]; then echo 'nothing to clean'; else $(program) clean; fi
 
 tools:
@@ -291,7 +292,7 @@ compose-demo: images ## runs make demo in separate containers [VICTIM=catalog-2|
 	@$(CARGO) run --quiet --locked -p local-cluster -- demo --compose compose.yaml --tag '$(TAG)' $(if $(VICTIM),--victim '$(VICTIM)')
 
 compose-down: ## stops and removes the containers, keeps their data [VOLUMES=yes removes it]
-	@$(compose) down $(if $(VOLUMES),--volumes)
+	@$(compose) down $(if $(filter yes,$(VOLUMES)),--volumes)
 
 dist: tools ## builds all files of a release in run/dist: tarball, Debian package, wheels, JavaScript package, image
 	@.ci/build/dist

@@ -4,6 +4,7 @@
 //! clients; `group` proposes, reads and changes members; `network` carries Raft's messages; `log` and `state` store
 //! Raft's data; `disk` wraps RocksDB.
 
+pub mod aside;
 mod build_id;
 pub mod disk;
 #[cfg(test)]

@@ -1,16 +1,12 @@
 //! The program `catalog-raft`: reads the arguments and the layout, starts logging, and runs the replica.
 
-use std::{
-    path::PathBuf,
-    process::ExitCode,
-    thread,
-    time::{Duration, SystemTime},
-};
+use std::{path::PathBuf, process::ExitCode, thread, time::Duration};
 
 use anyhow::{Context, ensure};
 use catalog_net::shortage::Resource;
 use catalog_raft::{
-    hosted, new_store,
+    aside, hosted,
+    new_store::{self, Permission},
     recover::{self, Recovered},
     replica,
     rescue::{self, Rescued},
@@ -62,16 +58,22 @@ cluster-config rescue and cluster-config apply --restore do all steps on all mac
 struct Args {
     #[command(flatten)]
     server: server::Args,
+    /// Runs the replica whose peer address in the layout has this host name, instead of the replica that -i selects. If
+    /// its disk is lost, the replica waits until the layout gives the host a new id, and then replaces the old member.
+    #[arg(long, env = "CATALOG_STORE_HOST")]
+    host: Option<String>,
     #[command(flatten)]
-    pod: Pod,
+    permission: Permission,
     /// Checks the file BACKUP (- for standard input), stages it for a restore, and exits. The backup is restored when
     /// all replicas next start with empty data folders.
     #[arg(long, value_name = "BACKUP", conflicts_with_all = ["check", "check_config"])]
     restore: Option<PathBuf>,
-    /// Permits this replica to found one new, empty store at its next start despite `allow_new_store = false`, and
-    /// exits.
+    /// Permits this replica to found one new, empty store at its next start, and exits. Only the replica with the
+    /// lowest id needs that.
     #[arg(long, conflicts_with_all = ["check", "check_config", "restore", "rescue", "recover"])]
     new_store: bool,
+    #[command(flatten)]
+    aside: aside::Options,
     /// Prints what the data folder FOLDER contains, and exits. Used by cluster-config install.
     #[arg(long, value_name = "FOLDER", hide = true)]
     inspect: Option<PathBuf>,
@@ -92,23 +94,13 @@ struct Args {
     recovery: recover::Options,
 }
 
-/// Options for replicas that all start with the same command, as in a StatefulSet.
-#[derive(Debug, clap::Args)]
-struct Pod {
-    /// Runs the replica whose peer address in the layout has this host name, instead of the replica that -i selects. If
-    /// its disk is lost, the replica waits until the layout gives the host a new id, and then replaces the old member.
-    #[arg(long, env = "CATALOG_STORE_HOST")]
-    host: Option<String>,
-    /// Allows founding a new store despite `allow_new_store = false`, if the replica starts before this time, such as
-    /// 2030-01-31T18:00:00Z.
-    #[arg(long, env = "CATALOG_STORE_NEW_STORE_UNTIL", value_name = "TIME", value_parser = humantime::parse_rfc3339)]
-    new_store_until: Option<SystemTime>,
-}
-
 fn main() -> ExitCode {
     server_kit::version::set_commit(option_env!("CATALOG_STORE_COMMIT"));
-    let Args { server: args, pod, restore, new_store, inspect, rescue, examine, recover, recovery } =
+    let Args { server: args, host, permission, restore, new_store, aside, inspect, rescue, examine, recover, recovery } =
         arguments::of_process();
+    if aside.is_given() {
+        return server::ended("catalog-raft", aside.run(&args.run_dir));
+    }
     if let Some(folder) = inspect {
         let printed = new_store::Contents::of(&folder).map(|contents| server_kit::say!("{contents:?}"));
         return server::ended("catalog-raft", printed.map_err(Into::into));
@@ -135,15 +127,21 @@ fn main() -> ExitCode {
                 rescued => rescued.map(drop),
             }
         }
-        _ => run(args, pod, restore, new_store),
+        _ => run(args, host, permission, restore, new_store),
     };
     server::ended("catalog-raft", result)
 }
 
-fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: bool) -> anyhow::Result<()> {
+fn run(
+    args: server::Args,
+    host: Option<String>,
+    permission: Permission,
+    restore: Option<PathBuf>,
+    is_new_store: bool,
+) -> anyhow::Result<()> {
     let mut layout = args.layout()?;
     let starts_replica = restore.is_none() && !args.check && !args.check_config;
-    if starts_replica && let Some(host) = &pod.host {
+    if starts_replica && let Some(host) = &host {
         let waiting = hosted::wait_for_usable_id(&args.config, host, &args.run_dir);
         let runtime = server::blocking_runtime(&layout)?;
         let usable = runtime.block_on(waiting);
@@ -151,8 +149,7 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
         let Some(usable) = usable? else { return Ok(()) };
         layout = usable;
     }
-    layout.allows_new_store |= pod.new_store_until.is_some_and(|until| SystemTime::now() < until);
-    let node = pod.host.as_deref().map_or_else(|| instance(&layout, &args), |host| hosted::find(&layout, host));
+    let node = host.as_deref().map_or_else(|| instance(&layout, &args), |host| hosted::find(&layout, host));
     let node = node.map_err(server::permanent)?;
     if layout.is_dev_store {
         ensure!(
@@ -163,11 +160,9 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
     if let Some(backup) = restore {
         return restore::lay_ready(&layout, &node, &args.run_dir, &backup);
     }
-    let data = args.run_dir.join(&node.name);
     if is_new_store {
-        return new_store::permit(&data);
+        return new_store::permit(&args.run_dir.join(&node.name));
     }
-    layout.allows_new_store |= new_store::is_permitted(&data);
     if args.check_config {
         return server::check_config(&layout, &node.name);
     }
@@ -193,11 +188,11 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
     server::watch_limits();
     ensure!(can_start_threads(ROCKSDB_THREADS), "this replica {}", Resource::Threads);
     let runtime = server::blocking_runtime(&layout)?;
-    if pod.host.is_some() {
+    if host.is_some() {
         // The task's error can be ignored: it means unusable certificates, which the replica itself reports.
         runtime.spawn(hosted::take_place(layout.clone(), node.clone()));
     }
-    let result = runtime.block_on(replica::run(layout, node, &args.run_dir));
+    let result = runtime.block_on(replica::run(layout, node, &args.run_dir, permission));
     // A dev store logs to standard error, where `main` prints the error too, so do not log it twice.
     if let Err(error) = &result
         && !args.dev_store

@@ -27,7 +27,8 @@ use crate::{
     halt::{self, Halted},
     log::mark,
     network::{start_pulses, watch_roles},
-    new_store, restore, seed,
+    new_store::Permission,
+    restore, seed,
     serve::{
         http,
         peers::{self, Peers},
@@ -45,8 +46,9 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(6);
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// Runs replica `node` of `layout` with its data below `run_dir` until a signal ends it.
-pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::Result<()> {
+pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path, permission: Permission) -> anyhow::Result<()> {
     let data = run_dir.join(&node.name);
+    let may_found = permission.is_given(&layout, &data);
     disk::check_writable(&data, &[disk::DATABASE_FOLDER, disk::LOCK, mark::FILE, SNAPSHOTS])?;
     let security = Security::start(&layout, &node.name, run_dir)?;
     let peer_listener = server::bind(&layout, &node.listen_peer).await?;
@@ -108,8 +110,8 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
 
     tokio::select! {
         result = async {
-            founding::join_or_found(raft, identity, &layout, seed::check(&layout)).await?;
-            new_store::revoke(&data)?;
+            founding::join_or_found(raft, identity, &layout, may_found, seed::check(&layout)).await?;
+            permission.use_up(&data)?;
             tokio::select! {
                 loading = seed::load_once(raft, reads, proposals, &layout) => loading,
                 removed = membership.until_removed(reads.peers()) => Err(removed?.into()),

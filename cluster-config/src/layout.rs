@@ -16,6 +16,7 @@ pub use webhooks::{PUBLIC, Webhooks};
 mod archive;
 mod check;
 pub mod edit;
+mod exposure;
 mod origin;
 mod raw;
 mod security;
@@ -28,8 +29,12 @@ pub struct Layout {
     pub file: Option<PathBuf>,
     /// Name of the cluster. Servers of another cluster are refused. TOML `cluster`, default `bookshop`.
     pub cluster: String,
-    /// Whether servers may accept unencrypted connections on non-loopback addresses. TOML `insecure`, default false.
+    /// Whether servers may be reached from beyond loopback without TLS or without tokens. TOML `insecure`, default
+    /// false.
     pub insecure: bool,
+    /// For a container on private networks: the only address at which other machines could reach it, or `none`. A
+    /// server's `--published` sets this, never a file.
+    pub published: Option<String>,
     /// The TLS settings. TOML table `tls`; without it, all connections are unencrypted.
     pub tls: Option<Tls>,
     /// The settings for tokens and rights. TOML table `roles`; without it, everybody may do everything.
@@ -39,7 +44,8 @@ pub struct Layout {
     pub items: Option<PathBuf>,
     /// The currency of a new store, and of the prices in `items`. TOML `currency`.
     pub currency: Option<money::Currency>,
-    /// Whether a new store is created when all replicas are empty. TOML `allow_new_store`, default true.
+    /// Whether the first start of a local cluster or of Compose gives the one-time permission to found a store. This
+    /// alone permits nothing. TOML `allow_new_store`, default true.
     pub allows_new_store: bool,
     /// Whether this is a dev store, which has extra routes for tests. Only `cluster-config dev` sets this, never a
     /// file.
@@ -232,7 +238,7 @@ impl Layout {
     /// Parses and validates a layout. `path` appears in errors, and relative paths in the layout are resolved from its
     /// folder.
     pub fn parse(text: &str, path: &Path) -> Result<Self, Error> {
-        let invalid = |what: String| Error::Invalid(format!("{}: {what}", path.display()));
+        let invalid = |what: String| Error::Invalid(format!("{}: {}", path.display(), crate::syntax::shorten(&what)));
         let raw: RawLayout = crate::syntax::parse(text).map_err(|error| invalid(format!("not a layout: {error}")))?;
         let layout = raw.into_layout(path.parent().unwrap_or(Path::new(""))).map_err(invalid)?;
         check::check(&layout).map_err(invalid)?;

@@ -36,7 +36,8 @@ fn the_four_layouts_are_as_documented() {
     let sizes = |layout: &Layout| (layout.catalogs.len(), layout.orders.len(), layout.frontends.len());
     let layouts = ["1", "2", "3", "4"].map(|number| Layout::load(number).expect(number));
     assert_eq!(layouts.each_ref().map(sizes), [(1, 1, 1), (1, 1, 1), (3, 2, 1), (3, 2, 1)]);
-    assert_eq!(layouts.each_ref().map(|layout| layout.insecure), [true, false, true, false]);
+    assert_eq!(layouts.each_ref().map(|layout| layout.check_exposure().is_ok()), [false, true, false, true]);
+    assert!(layouts.iter().all(|layout| !layout.insecure));
     let default = &layouts[3];
     let clients: Vec<_> = default.catalogs.iter().map(|node| (node.name.as_str(), node.client.as_str())).collect();
     assert_eq!(
@@ -153,11 +154,16 @@ fn no_address_is_used_twice() {
 }
 
 #[test]
-fn addresses_beyond_loopback_need_insecure() {
-    for open in ["192.0.2.7:50001", "catalog.example:50001", "[2001:db8::1]:50001"] {
-        refused("127.0.0.1:50001", open, &["catalog-1", open, "insecure = true"]);
-        let said = format!("insecure = true\n{}", GOOD.replace("127.0.0.1:50001", open));
-        assert_eq!(parse(&said).expect("a layout that says so").catalogs[0].client, open);
+fn an_error_stays_short_however_long_its_line_is() {
+    let long = "é".repeat(100_000);
+    for (line, words) in [
+        (format!("cluster = \"{long}\" x"), "line 1, column 100014"),
+        (format!("\"{long}\" = 1"), "expected one of `cluster`"),
+        (format!("queue = \"{long}\""), "expected usize"),
+        (format!("blocked_requests = [\"{long}\"]"), "copy both from the halted replica"),
+    ] {
+        let error = parse(&format!("{line}\n{GOOD}")).expect_err("this layout is wrong");
+        assert!(error.len() < 4000 && error.contains(words), "{} bytes: {error:.4000}", error.len());
     }
 }
 
@@ -216,14 +222,12 @@ fn a_server_may_listen_on_all_interfaces() {
     assert_eq!((own.client.as_str(), own.listen_client.as_str()), ("store-2:50001", "0.0.0.0:50001"));
     assert_eq!(reachable(&own.listen_client, &own.client), "store-2:50001");
     assert_eq!(reachable("127.0.0.1:7", "store-2:50001"), "127.0.0.1:7");
-    let error = parse(&open.replace("insecure = true\n", "")).expect_err("open, and not said so");
-    assert!(error.contains("insecure = true"), "{error}");
     let error = parse(&open.replace("[::]:51001", "0.0.0.0:50001")).expect_err("one machine, one port");
     assert!(error.contains("catalog-1 uses twice"), "{error}");
 }
 
 #[test]
-fn only_tls_without_plain_connections_needs_no_insecure() {
+fn tls_and_roles_have_defaults_and_are_checked() {
     let parse = |more: &str| {
         let text = format!("[[catalog]]\nid = 1\nclient = \"one:1\"\npeer = \"one:2\"\n{more}");
         Layout::parse(&text, Path::new("/shop/layout.toml")).map_err(|error| error.to_string())
@@ -232,8 +236,6 @@ fn only_tls_without_plain_connections_needs_no_insecure() {
     let (tls, roles) = (layout.tls.unwrap(), layout.roles.unwrap());
     assert_eq!((tls.folder, roles.tokens, roles.anyone), ("/shop/tls".into(), "/shop/tokens.toml".into(), vec![]));
     for (more, why) in [
-        ("[roles]", "insecure = true"),
-        ("[tls]\nalso_plain = true", "insecure = true"),
         ("[tls]\n[roles]\nanyone = [\"write\"]", "`read`, `buy`, `edit`, `operate`"),
         ("[tls]\n[[frontend]]\nid = 1\naddress = \"one:3\"\nkey = \"k\"", "give both"),
         ("[tls]\n[[order]]\nid = 1\naddress = \"one:3\"\nkey = \"k\"", "for front ends"),

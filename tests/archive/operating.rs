@@ -107,6 +107,7 @@ async fn old_chains_expire_but_neither_the_last_one_nor_another_history() {
     disk.shift_clock("catalog-1", 80 * HOUR_MS);
     cluster.kill("catalog-1").await;
     fs::remove_dir_all(cluster.data("catalog-1")).unwrap();
+    cluster.permit_new_store();
     cluster.start_all().await.unwrap();
     Shop::new(&cluster).wait_for_new_store().await;
     archive.start(&cluster).unwrap();

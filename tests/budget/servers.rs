@@ -56,7 +56,16 @@ async fn the_order_server_and_the_front_end_stay_within_their_allocations() {
     let [a, b, c] = [(); 3].map(|()| Layout::parse(&text, &dir.join("layout.toml")).unwrap());
     let (http, url) = (Client::new(), format!("http://{front}/v1/orders"));
     let servers = [
-        Counted::start(async move || catalog_raft::replica::run(a.clone(), a.catalogs[0].clone(), &dir).await.unwrap()),
+        Counted::start(async move || {
+            catalog_raft::replica::run(
+                a.clone(),
+                a.catalogs[0].clone(),
+                &dir,
+                catalog_raft::new_store::Permission::GRANTED,
+            )
+            .await
+            .unwrap()
+        }),
         Counted::start(async move || {
             order::server::run(&b, "order-1", Default::default(), TcpListener::bind(order).await.unwrap(), pending())
                 .await;

@@ -1,5 +1,7 @@
 //! The same programs run each layout with `-c N -i N`, and a layout with one replica works like one with three.
 
+mod founding;
+
 use std::process::{Command, Output};
 
 use futures::future::join_all;
@@ -33,6 +35,49 @@ async fn layouts_and_instances_are_chosen_by_number() {
         assert!(String::from_utf8_lossy(&version.stdout).starts_with(&format!("{binary} ")), "{version:?}");
     }
     cluster.start_all().await.expect("the layout of one replica");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_server_starts_where_strangers_could_use_it() {
+    let cluster = TestCluster::prepare("exposed", &Options::single().secure()).await;
+    let text = std::fs::read_to_string(&cluster.cluster.selector).expect("a layout");
+    let tls_only = text.split_once("[roles]").expect("the last table").0;
+    let without_roles = cluster.data("without-roles.toml");
+    let peer = &cluster.cluster.layout.catalogs[0].peer;
+    let open = tls_only.replace(peer, &peer.replace("127.0.0.1", "catalog.invalid"));
+    std::fs::write(&without_roles, open).expect("a file");
+    for binary in ["catalog-raft", "order", "frontend"] {
+        for (arguments, remedy) in [
+            (&["-c", without_roles.to_str().expect("UTF-8")][..], "add [roles]"),
+            (&["-c", "1"], "add [tls]"),
+            (&["-c", "3"], "add [tls]"),
+            (&["-c", "4", "--published", "0.0.0.0:35303"], "SECURE=yes"),
+        ] {
+            for check in [&["--check-config"][..], &[]] {
+                let output = run(&cluster, binary, &[arguments, check].concat());
+                let said = String::from_utf8_lossy(&output.stderr);
+                let names_both_ways = said.contains(remedy) && said.contains("insecure = true");
+                assert!(!output.status.success() && names_both_ways, "{binary} {arguments:?} {check:?}: {said}");
+            }
+        }
+    }
+}
+
+/// An upgrade must not stop a server that the new program would refuse to start.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_running_store_learns_that_it_is_exposed_before_anything_restarts() {
+    let mut cluster = TestCluster::prepare("exposed-upgrade", &Options::single()).await;
+    cluster.operate(&["up"]).await;
+    let pids = |cluster: &TestCluster| Vec::from_iter(cluster.cluster.nodes().iter().map(|it| cluster.cluster.pid(it)));
+    let before = pids(&cluster);
+    let text = std::fs::read_to_string(&cluster.cluster.selector).expect("a layout");
+    let open = text.replace("[[frontend]]\n", "[[frontend]]\nlisten = \"0.0.0.0:1\"\n");
+    std::fs::write(&cluster.cluster.selector, open).expect("a file");
+    let programs = tests::cluster::binaries().expect("built programs");
+    let said = cluster.is_refused(&["restart", "all", "--from", programs.to_str().expect("UTF-8")]).await;
+    assert!(said.contains("nothing was restarted") && said.contains("insecure = true"), "{said}");
+    assert_eq!(pids(&cluster), before);
+    cluster.operate(&["down"]).await;
 }
 
 /// One replica is a Raft group of one voter. It sells, and keeps its orders when it is killed.

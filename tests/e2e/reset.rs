@@ -16,6 +16,7 @@ async fn end_catalogs(cluster: &TestCluster) {
 }
 
 async fn begin_catalogs(cluster: &TestCluster) {
+    cluster.permit_new_store();
     for node in cluster.catalogs() {
         cluster.start_node(&node).expect("it starts");
     }

@@ -80,7 +80,7 @@ async fn a_server_handles_sigterm_as_soon_as_it_has_notified() {
 
 #[tokio::test]
 async fn only_systemd_gets_priorities_and_the_status_of_a_permanent_refusal() {
-    let cluster = TestCluster::prepare("refusals", &Options::single().set("allow_new_store", false)).await;
+    let cluster = TestCluster::prepare("refusals", &Options::single().set("allow_new_store", true)).await;
     let run = async |program: &str, arguments: &[&str], is_unit: bool| {
         let (path, mut command) = (cluster.data("journal"), server(&cluster, program));
         let journal = File::create(&path).unwrap();
@@ -94,7 +94,7 @@ async fn only_systemd_gets_priorities_and_the_status_of_a_permanent_refusal() {
     };
     let (status, journal) = run("catalog-raft", &["--new-store-until", "2020-01-01T00:00:00Z"], true).await;
     let last = journal.lines().last().unwrap();
-    assert!(status == Some(78) && last.starts_with("<3>") && last.contains("allow_new_store"), "{journal}");
+    assert!(status == Some(78) && last.starts_with("<3>") && last.contains("--new-store"), "{journal}");
     assert!(journal.lines().any(|line| line.starts_with("<6>") && line.contains(" INFO ")), "{journal}");
     assert!(!cluster.log("catalog-1").contains("<6>"), "the file has no priorities");
 
@@ -197,6 +197,6 @@ async fn the_permission_to_found_a_store_is_used_up() {
     cluster.kill("catalog-1").await;
     fs::remove_dir_all(cluster.data("catalog-1")).unwrap();
     cluster.launch("catalog-1");
-    assert!(cluster.wait_serving(&["catalog-1"]).await.unwrap_err().to_string().contains("allow_new_store"));
+    assert!(cluster.wait_serving(&["catalog-1"]).await.unwrap_err().to_string().contains("--new-store"));
     assert_eq!(contents().await, "Empty\n");
 }

@@ -8,7 +8,7 @@ use tests::{TIMEOUT, shop::Shop, trial::Trial};
 use tokio::time::sleep;
 
 use crate::{
-    layouts::{CLIENT, is_skipped, lab_of, ready, start_all},
+    layouts::{CLIENT, is_skipped, lab_of, ready, start_all, trusting},
     must_be_kept, stock_up,
 };
 
@@ -38,7 +38,7 @@ fn without_the_leader(test: &str, others: &[&str]) {
     let layout = Layout::load("3").expect("layout 3");
     let lab = lab_of(&layout);
     lab.run_on(CLIENT, async {
-        let _servers = start_all(&lab, &layout, "3");
+        let _servers = start_all(&lab, &layout, &trusting(&lab, "3", ""));
         let cluster = ready(test, layout.clone()).await;
         stock_up(&Shop::new(&cluster)).await;
         let mut trial = Trial::begin(cluster, tests::seed(), CLIENTS).await.expect("a cluster that serves");

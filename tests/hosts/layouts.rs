@@ -1,5 +1,5 @@
-//! Layouts 1 and 3 unchanged, with each server on its own host, started as an operator would. Also layouts with names
-//! and IPv6 addresses.
+//! Layouts 1 and 3 on a trusted network, with each server on its own host, started as an operator would. Also layouts
+//! with names and IPv6 addresses.
 
 use std::{path::Path, time::Duration};
 
@@ -56,9 +56,22 @@ pub fn lab_of(layout: &Layout) -> Lab {
     Lab::new(&all)
 }
 
-/// Runs an operator's command on each host: `catalog-raft -c 3 -i 2`.
+/// Writes the included layout `number` with `insecure = true` and the further `tables`. Returns the file's path.
+pub fn trusting(lab: &Lab, number: &str, tables: &str) -> String {
+    let text = Layout::text(number).expect("an included layout").0.replace("# insecure = true", "insecure = true");
+    let path = lab.folder(CLIENT).join("trusting.toml");
+    std::fs::write(&path, text + tables).expect("a file");
+    path.to_str().expect("a path in UTF-8").to_owned()
+}
+
+/// Starts a new store with an operator's command on each host: `catalog-raft -c layout.toml -i 2`.
 pub fn start_all(lab: &Lab, layout: &Layout, selector: &str) -> Vec<Running> {
     let programs = cluster::binaries().expect("built programs");
+    let founder = &layout.catalogs[0].name;
+    let run_dir = lab.folder(founder).join("run");
+    let permit = ["-c", selector, "--run-dir", run_dir.to_str().expect("a path in UTF-8"), "--new-store"];
+    let (is_permitted, said) = lab.output(founder, &programs.join(BINARIES[0]), &permit);
+    assert!(is_permitted, "{said}");
     let start = |(host, program, id): (String, &str, u64)| {
         lab.start(&host, &programs.join(program), &["-c", selector, "-i", &id.to_string()])
     };
@@ -86,7 +99,7 @@ fn layout_1_runs_on_three_hosts() {
     let layout = Layout::load("1").expect("layout 1");
     let lab = lab_of(&layout);
     lab.run_on(CLIENT, async {
-        let _servers = start_all(&lab, &layout, "1");
+        let _servers = start_all(&lab, &layout, &trusting(&lab, "1", ""));
         let cluster = ready("layout-1", layout.clone()).await;
         client_flow(&Shop::new(&cluster), 100).await;
         is_loud(&lab, &layout);
@@ -113,7 +126,7 @@ fn layout_3_keeps_its_promises_while_a_host_is_cut_off() {
     let layout = Layout::load("3").expect("layout 3");
     let lab = lab_of(&layout);
     lab.run_on(CLIENT, async {
-        let _servers = start_all(&lab, &layout, "3");
+        let _servers = start_all(&lab, &layout, &trusting(&lab, "3", ""));
         let cluster = ready("layout-3", layout.clone()).await;
         is_loud(&lab, &layout);
         stock_up(&Shop::new(&cluster)).await;

@@ -14,6 +14,7 @@ mod project;
 mod refused;
 mod setup;
 mod stages;
+mod volumes;
 mod zones;
 
 use tests::{shop::Shop, trial::Report};

@@ -8,7 +8,7 @@ use tests::shop::Shop;
 use tokio::time::sleep;
 
 use crate::{
-    layouts::{CLIENT, is_skipped, lab_of, ready, start_all},
+    layouts::{CLIENT, is_skipped, lab_of, ready, start_all, trusting},
     stock_up,
 };
 
@@ -38,11 +38,9 @@ fn only_a_majority_that_is_refused_replaces_the_leader() {
     let logged =
         |text: &str| layout.catalogs.iter().map(|node| lab.log(&node.name).matches(text).count()).sum::<usize>();
     // A majority must not take a stall of the leader for silence.
-    let steady = lab.folder(CLIENT).join("steady.toml");
-    let text = Layout::text("3").expect("layout 3").0 + "\n[raft]\nelection_min_ms = 2000\nelection_max_ms = 3000\n";
-    std::fs::write(&steady, text).expect("a file");
+    let steady = trusting(&lab, "3", "\n[raft]\nelection_min_ms = 2000\nelection_max_ms = 3000\n");
     lab.run_on(CLIENT, async {
-        let mut servers = start_all(&lab, &layout, steady.to_str().expect("a path in UTF-8"));
+        let mut servers = start_all(&lab, &layout, &steady);
         let cluster = ready("refused", layout.clone()).await;
         stock_up(&Shop::new(&cluster)).await;
 

@@ -42,6 +42,10 @@ pub struct Args {
     /// The folder for data and logs: `<run-dir>/<node>/` and `<run-dir>/<node>.log`.
     #[arg(long = "run-dir", default_value = "run", env = "CATALOG_STORE_RUN_DIR")]
     pub run_dir: PathBuf,
+    /// For a container on private networks: the address at which its port is published, or `none`. That address then
+    /// decides whether TLS and tokens are required, instead of the layout's addresses.
+    #[arg(long, env = "CATALOG_STORE_PUBLISHED", value_name = "HOST:PORT")]
+    pub published: Option<String>,
     /// Also logs to standard error when that is not a terminal, for systemd and containers.
     #[arg(long)]
     pub log_stderr: bool,
@@ -64,6 +68,7 @@ impl Args {
     /// Loads the layout that these arguments name.
     pub fn layout(&self) -> anyhow::Result<Layout> {
         let mut layout = Layout::load(&self.config)?;
+        layout.published.clone_from(&self.published);
         if self.dev_store {
             dev_store::check(&layout, &self.run_dir)?;
             layout.is_dev_store = true;

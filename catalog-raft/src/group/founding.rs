@@ -73,12 +73,13 @@ pub struct IdUsed {
     witness: String,
 }
 
-/// All data folders are empty, but the layout forbids founding a new store.
+/// All data folders are empty, but this replica has no permission to found a store.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "the data folders of all replicas are empty, and the layout says `allow_new_store = false`. \
+    "the data folders of all replicas are empty, and no new store is founded without permission. \
      If this store has had data, check that its disks are mounted and that --run-dir is right, or restore a backup with \
-     cluster-config install --restore or catalog-raft --restore. To start a new store, run this replica once with --new-store"
+     cluster-config install --restore or catalog-raft --restore. To start a new store, run this replica once with --new-store \
+     (docs/configuration.md#founding-a-store)"
 )]
 pub struct NewStoreForbidden;
 
@@ -110,6 +111,7 @@ pub async fn join_or_found(
     raft: &Raft,
     identity: &Arc<Identity>,
     layout: &Layout,
+    may_found: bool,
     check_items: impl Future<Output = anyhow::Result<()>>,
 ) -> anyhow::Result<()> {
     let mut rounds = 0;
@@ -121,7 +123,7 @@ pub async fn join_or_found(
         let Others { missing, members, .. } = ask_all(identity, layout).await?;
         let founder = layout.catalogs.iter().map(|node| node.id).min();
         if missing.is_empty() && founder == Some(identity.id) {
-            if !layout.allows_new_store {
+            if !may_found {
                 return Err(NewStoreForbidden.into());
             }
             if let Some(check_items) = check_items.take() {

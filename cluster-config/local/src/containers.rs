@@ -108,6 +108,8 @@ impl Compose {
 
     /// Creates and starts `services`, or all services if the list is empty. Does not wait until they serve.
     pub fn up(&self, services: &[&str]) -> anyhow::Result<()> {
+        // The front end refuses the same, but only after Compose has replaced the running one.
+        Layout { published: Some(self.publish.clone()), ..self.layout()? }.check_exposure()?;
         self.compose(&[&["up", "--detach", "--no-build"], services].concat())
     }
 

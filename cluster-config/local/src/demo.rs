@@ -70,6 +70,7 @@ struct Demo {
 /// When the demo cannot begin. A failed check is printed and gives a failing exit code.
 pub async fn run(target: Target<'_>, run_dir: &Path, story: Story<'_>) -> anyhow::Result<ExitCode> {
     let began = Instant::now();
+    local_cluster::run_files::create(run_dir)?;
     let home = std::path::absolute(run_dir)?.join("demo");
     let (cluster, containers, front) = match target {
         Target::Processes { config, .. } => {
@@ -80,7 +81,6 @@ pub async fn run(target: Target<'_>, run_dir: &Path, story: Story<'_>) -> anyhow
         }
         Target::Containers { file, tag } => {
             let compose = compose::own_project(file, "demo", tag)?;
-            std::fs::create_dir_all(run_dir).with_context(|| format!("cannot make {}", run_dir.display()))?;
             (compose::in_containers(&compose)?, Some(compose.clone()), compose.publish)
         }
     };

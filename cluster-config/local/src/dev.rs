@@ -7,7 +7,9 @@ mod listen;
 mod servers;
 
 use std::{
+    fs::Permissions,
     io::{self, IsTerminal, Write},
+    os::unix::fs::PermissionsExt,
     path::PathBuf,
     time::Duration,
 };
@@ -68,7 +70,7 @@ pub async fn run(options: &Options) -> anyhow::Result<()> {
     if let Some(listen) = options.listen.filter(|listen| listen.is_beyond_loopback()) {
         note(listen.warning());
     }
-    let folder = tempfile::Builder::new().prefix(FOLDER_PREFIX).tempdir();
+    let folder = tempfile::Builder::new().prefix(FOLDER_PREFIX).permissions(Permissions::from_mode(0o700)).tempdir();
     let folder = folder.context("cannot make a temporary folder: set TMPDIR to one that is writable")?;
     let files = Files::write(folder.path(), options)?;
     let mut servers = Servers::new(programs, &files, options.listen);

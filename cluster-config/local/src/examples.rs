@@ -10,7 +10,7 @@ use cluster_config::{
 use installer::init::{EMPTY_FILE, HEADER};
 use server_kit::say;
 
-use crate::{launch::Cluster, run_folder};
+use crate::{launch::Cluster, run_files, run_folder};
 
 /// Sets the layout's `items` to an empty item file, unless `items` is already set. The choice must be saved in the
 /// layout, because a leader loads the initial items at every start while the store is still empty.
@@ -21,7 +21,7 @@ pub fn leave_out(cluster: &mut Cluster) -> anyhow::Result<()> {
     ensure!(
         !cluster.layout.catalogs.iter().any(|node| cluster.run_dir.join(&node.name).exists()),
         "{NO_EXAMPLES} is for a new store, and {} has one already: run {TOOL} up, and remove items with catalogctl withdraw; or \
-         delete all its data first, with {TOOL} down and {TOOL} clean",
+         set all its data aside first, with {TOOL} down and {TOOL} clean",
         cluster.run_dir.display()
     );
     let is_shipped = cluster.selector.parse::<u64>().is_ok();
@@ -31,9 +31,8 @@ pub fn leave_out(cluster: &mut Cluster) -> anyhow::Result<()> {
         Path::new(&cluster.selector).with_file_name(EMPTY_FILE)
     };
     if !file.exists() {
-        std::fs::create_dir_all(&cluster.run_dir)
-            .and_then(|()| edit::save(&file, HEADER))
-            .with_context(|| format!("cannot write {}", file.display()))?;
+        run_files::create(&cluster.run_dir)?;
+        edit::save(&file, HEADER).with_context(|| format!("cannot write {}", file.display()))?;
     }
     run_folder::rewrite(cluster, |text| edit::with_items(text, Path::new(EMPTY_FILE)))?;
     say!("the store starts empty: {} now has items = \"{EMPTY_FILE}\"", cluster.selector);

@@ -62,7 +62,7 @@ const LOCAL: Group = Group {
         ("logs leader", "Follow the leader's log"),
         ("restore backups/shop.backup", "Restore a backup. First run down and move run/catalog-* aside; then run up"),
         ("restore - < shop.backup", "Read the backup from standard input"),
-        ("clean", "Delete the store, so that the next up starts a new one"),
+        ("clean", "Set the store aside, so that the next up starts a new one"),
         ("compose up", "Start the containers of compose.yaml"),
         ("compose --publish 127.0.0.1:8443 up --secure", "Start with TLS and tokens, on another port"),
         ("compose down", "Remove the containers, and keep their data"),

@@ -6,7 +6,7 @@ use std::{
     fs::{File, OpenOptions},
     io::{ErrorKind, Write},
     net::{TcpListener, ToSocketAddrs},
-    os::unix::process::CommandExt,
+    os::unix::{fs::OpenOptionsExt, process::CommandExt},
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     thread::sleep,
@@ -32,6 +32,8 @@ use cluster_config::{
     hint::{NODE, TOOL},
     layout::{self, Layout},
 };
+
+use crate::run_files;
 
 pub const BINARIES: [&str; 3] = ["catalog-raft", "order", "frontend"];
 /// The node name of the archiver, `catalogctl archive run`. It is started and stopped like a server, but has no port
@@ -113,7 +115,7 @@ impl Cluster {
     /// Starts `node` with `overrides`, unless it is already running. Returns whether it was started.
     pub fn start_with(&self, node: &str, overrides: &Overrides) -> anyhow::Result<bool> {
         let Node { binary, .. } = self.find(node)?;
-        std::fs::create_dir_all(&self.run_dir).with_context(|| format!("cannot make {}", self.run_dir.display()))?;
+        run_files::create(&self.run_dir)?;
         // Hold the lock until the pid file is written, so that concurrent starts create only one process.
         let _lock = self.lock(node)?;
         if self.process(node).is_some() {
@@ -138,12 +140,14 @@ impl Cluster {
         let program = self.program(binary);
         // The archiver writes no log file itself, so its output becomes its log.
         let file = format!("{node}.{}", if node == ARCHIVER { "log" } else { "out" });
-        let output = OpenOptions::new().create(true).append(true).open(self.run_dir.join(&file));
+        let output = OpenOptions::new().create(true).append(true).mode(0o600).open(self.run_dir.join(&file));
         let output = output.with_context(|| format!("cannot write {file} in {}", self.run_dir.display()))?;
         let mut command = Command::new(&program);
         command
             .args(self.arguments(overrides.selector.as_ref().unwrap_or(&self.selector), id))
             .args(&overrides.arguments)
+            // A variable, not an option, because the command line identifies a running server of any release.
+            .env("CATALOG_STORE_NEW_STORE_UNLESS", self.run_dir.join(run_files::FOUNDED))
             .envs(overrides.environment.iter().map(|(name, value)| (name, value)))
             .stdin(Stdio::null())
             .stdout(output.try_clone()?)
@@ -263,6 +267,7 @@ impl Cluster {
         let bin = self.run_dir.join("bin");
         let staged = bin.join(format!(".{}.{}", name.to_string_lossy(), std::process::id()));
         let advice = "check that it exists, and that the folder is writable";
+        run_files::create(&self.run_dir)?;
         std::fs::create_dir_all(&bin)
             .and_then(|()| std::fs::copy(program, &staged))
             .and_then(|_| std::fs::rename(&staged, bin.join(name)))

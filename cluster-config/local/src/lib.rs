@@ -4,5 +4,6 @@
 pub mod containers;
 pub mod examples;
 pub mod launch;
+pub mod run_files;
 pub mod run_folder;
 pub mod secure;

@@ -75,7 +75,7 @@ enum Command {
     Dev(dev::Options),
     /// Stops all servers, and keeps the data.
     Down,
-    /// Deletes a stopped cluster's data and logs, and the certificates and tokens of `up --secure`. Backups are kept.
+    /// Moves a stopped cluster's data, logs, certificates and tokens to a subfolder, so that `up` starts a new store.
     Clean,
     /// Shows all servers: state, role, term, applied entries, lag.
     Status {

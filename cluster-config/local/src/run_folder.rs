@@ -12,7 +12,10 @@ use cluster_config::{
 use installer::bundle::{self, INSTALLED_LAYOUT};
 use serde::{Deserialize, Serialize};
 
-use crate::launch::{BINARIES, Cluster};
+use crate::{
+    launch::{BINARIES, Cluster},
+    run_files,
+};
 
 /// The file in the run folder that records the cluster's layout.
 const FILE: &str = "cluster.json";
@@ -92,7 +95,7 @@ pub fn create(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
         if saved.layout != selector {
             let other = saved.copy_of.unwrap_or(saved.layout);
             anyhow::bail!(
-                "{} holds a cluster of layout {other}: run {TOOL} up {LAYOUT}{other}, or {TOOL} down and {TOOL} clean to remove its data first",
+                "{} holds a cluster of layout {other}: run {TOOL} up {LAYOUT}{other}, or {TOOL} down and {TOOL} clean to set its data aside first",
                 run_dir.display()
             );
         }
@@ -114,8 +117,15 @@ pub fn rewrite(
     }
     let text = change(&text)?;
     let layout = Layout { file: Some(path.clone()), ..Layout::parse(&text, &path)? };
-    let folder = if cluster.is_installed { Ok(()) } else { std::fs::create_dir_all(&cluster.run_dir) };
-    folder.and_then(|()| edit::save(&path, &text)).with_context(|| format!("cannot write {}", path.display()))?;
+    // Refuse a change after which the servers would not start. A layout that they refuse already may be on its way to
+    // TLS and tokens.
+    if cluster.layout.check_exposure().is_ok() {
+        layout.check_exposure()?;
+    }
+    if !cluster.is_installed {
+        run_files::create(&cluster.run_dir)?;
+    }
+    edit::save(&path, &text).with_context(|| format!("cannot write {}", path.display()))?;
     if is_shipped {
         let selector = path.into_os_string().into_string();
         let selector = selector.map_err(|path| anyhow::anyhow!("{path:?}: the run folder's path must be UTF-8"))?;
@@ -135,9 +145,8 @@ pub fn remember(cluster: &Cluster) -> anyhow::Result<()> {
 
 fn write(run_dir: &Path, saved: &Remembered) -> anyhow::Result<()> {
     let path = run_dir.join(FILE);
-    std::fs::create_dir_all(run_dir)
-        .and_then(|()| edit::save(&path, &serde_json::to_string(saved)?))
-        .with_context(|| format!("cannot write {}", path.display()))
+    run_files::create(run_dir)?;
+    edit::save(&path, &serde_json::to_string(saved)?).with_context(|| format!("cannot write {}", path.display()))
 }
 
 fn remembered(run_dir: &Path) -> anyhow::Result<Option<Remembered>> {

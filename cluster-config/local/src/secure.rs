@@ -1,14 +1,14 @@
 //! `up --secure` (`SECURE=yes`): creates the certificates and the first token of a cluster on this machine.
 
 use std::{
-    fs::{self, DirBuilder, Permissions},
-    os::unix::fs::{DirBuilderExt, PermissionsExt},
+    fs::{self, Permissions},
+    os::unix::fs::PermissionsExt,
     path::Path,
 };
 
 use anyhow::{Context, ensure};
 use cluster_authority::Authority;
-use cluster_config::{Layout, Right, file::replace, hint::TOOL, layout::edit};
+use cluster_config::{Layout, Right, file::replace, folder::create_private, hint::TOOL, layout::edit};
 use server_kit::security::token_file;
 
 use crate::{launch::Cluster, run_folder};
@@ -49,8 +49,7 @@ pub fn certify(cluster: &Cluster, authority: &Authority<'_>) -> anyhow::Result<(
 /// Writes the layout, certificates and tokens for containers to `folder`. `text` is their layout without TLS. Returns a
 /// new token if none existed.
 pub fn containers(text: &str, folder: &Path) -> anyhow::Result<Option<String>> {
-    let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
-    made.with_context(|| format!("cannot make {}", folder.display()))?;
+    create_private(folder).with_context(|| format!("cannot make {}", folder.display()))?;
     let path = folder.join(CONTAINERS_LAYOUT);
     if !path.exists() {
         // The token file gets its own folder, because a container sees a replaced file only if the parent folder is

@@ -73,12 +73,6 @@ fn check_addresses(layout: &Layout) -> Result<(), String> {
         if is_public && is_unspecified(host) {
             return Err(format!("{node}: `{address}` {UNSPECIFIED}"));
         }
-        if !layout.insecure && !layout.is_tls_only() && !is_loopback(host) {
-            return Err(format!(
-                "{node}: `{address}` is not loopback, and traffic is neither encrypted nor authenticated; \
-                 use 127.0.0.1, add [tls] without `also_plain`, or say `insecure = true` if the network is trusted"
-            ));
-        }
         // Servers that listen on all interfaces may share a port, because they may run on different machines.
         let machine = if is_unspecified(host) { node } else { "" };
         if let Some(other) = used.insert((machine, address), node) {

@@ -127,7 +127,7 @@ pub fn save(path: &Path, text: &str) -> std::io::Result<()> {
 }
 
 fn parse(text: &str) -> Result<DocumentMut, Error> {
-    text.parse().map_err(|error| invalid(&format!("not a layout: {error}")))
+    text.parse().map_err(|error| invalid(&crate::syntax::shorten(&format!("not a layout: {error}"))))
 }
 
 fn invalid(what: &str) -> Error {
@@ -287,7 +287,7 @@ mod tests {
         }
         let after = layout(&text);
         assert_eq!(after.catalogs.iter().map(|node| node.id).collect::<Vec<_>>(), [2, 3, 4]);
-        assert_eq!((after.retired, after.insecure, after.orders.len()), (vec![5, 1], true, 2));
+        assert_eq!((after.retired, after.insecure, after.orders.len()), (vec![5, 1], false, 2));
         assert!(text.starts_with("# Layout 3"), "{text}");
         let error = remove(&text, 5).expect_err("it is gone").to_string();
         assert!(error.contains("no catalog 5"), "{error}");

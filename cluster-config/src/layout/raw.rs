@@ -169,6 +169,7 @@ impl RawLayout {
             file: None,
             cluster: self.cluster,
             insecure: self.insecure,
+            published: None,
             tls: self.tls.map(|tls| Tls { folder: folder.join(tls.folder), ..tls }),
             roles: self.roles.map(|roles| Roles { tokens: folder.join(roles.tokens), ..roles }),
             items,
@@ -219,7 +220,7 @@ impl RawLayout {
             insecure: from.insecure,
             items: from.items.as_ref().map(std::path::absolute).transpose().map_err(|error| error.to_string())?,
             currency: from.currency.map(|currency| currency.to_string()),
-            allow_new_store: (!from.allows_new_store).then_some(false),
+            allow_new_store: None,
             raft: RawRaft {
                 heartbeat_ms: ms(raft.heartbeat),
                 election_min_ms: ms(raft.election_min),

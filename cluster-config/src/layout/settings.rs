@@ -41,7 +41,8 @@ impl Layout {
             items: _,
             currency: _,
             allows_new_store: _,
-            // `is_dev_store` does not come from the layout file.
+            // These two do not come from the layout file.
+            published: _,
             is_dev_store: _,
             // Servers reload `retired` while they run.
             retired: _,

@@ -113,6 +113,7 @@ async fn another_store_at_the_same_address_is_offered_no_undo() {
         admin.cluster.kill(node).await;
     }
     fs::remove_dir_all(admin.cluster.data("catalog-1")).unwrap();
+    admin.cluster.permit_new_store();
     admin.cluster.start_all().await.unwrap();
     while revision().await <= before {
         admin.patch("/v1/items/1", json!({"add_quantity": 1})).await;

@@ -19,6 +19,7 @@ use std::{
 use anyhow::{Context, ensure};
 use catalog_model::NodeId;
 use catalog_net::client::CatalogClient;
+use catalog_raft::new_store::Permission;
 use cluster_config::Layout;
 use rand::seq::SliceRandom;
 use tests::{checks::Violation, disk::Layer};
@@ -84,7 +85,7 @@ pub fn run(folder: &Path, seed: u64) -> anyhow::Result<ExitCode> {
                     return pending().await;
                 }
                 tokio::spawn(relay(node.id, faults.refused.subscribe()));
-                Ok(catalog_raft::replica::run(layout, node, &run_dir).await?)
+                Ok(catalog_raft::replica::run(layout, node, &run_dir, Permission::GRANTED).await?)
             }
         });
     }

@@ -20,6 +20,7 @@ use catalog_model::{
     v2::{Data, ReadScope},
 };
 use catalog_net::client::{CatalogClient, Options, ReplicaAddress};
+use catalog_raft::new_store::Permission;
 use cluster_config::Layout;
 use tests::{checks::Violation, disk::Layer};
 use tokio::time::{Instant, sleep};
@@ -75,7 +76,7 @@ pub fn run(folder: &Path, seed: u64) -> anyhow::Result<ExitCode> {
         let (layout, node, run_dir) = (layout.clone(), node.clone(), layer.root().to_owned());
         sim.host(node.name.clone(), move || {
             let (layout, node, run_dir) = (layout.clone(), node.clone(), run_dir.clone());
-            async move { Ok(catalog_raft::replica::run(layout, node, &run_dir).await?) }
+            async move { Ok(catalog_raft::replica::run(layout, node, &run_dir, Permission::GRANTED).await?) }
         });
     }
     let step = Arc::new(Mutex::new(Step::default()));

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use catalog_raft::new_store::Permission;
 use cluster_config::Layout;
 use frontend::front::Front;
 use server_kit::{security::Security, server};
@@ -68,7 +69,7 @@ impl<'a> World<'a> {
                     if is_empty {
                         return std::future::pending().await;
                     }
-                    Ok(catalog_raft::replica::run(layout, node, &run_dir).await?)
+                    Ok(catalog_raft::replica::run(layout, node, &run_dir, Permission::GRANTED).await?)
                 }
             });
         }

@@ -18,6 +18,14 @@ impl TestCluster {
         node
     }
 
+    /// Lets the replicas found another store, once their folders are empty.
+    ///
+    /// # Panics
+    /// When they have founded none yet.
+    pub fn permit_new_store(&self) {
+        std::fs::remove_file(self.data(local_cluster::run_files::FOUNDED)).expect("the note of the first store");
+    }
+
     /// SIGKILL for several nodes at the same time.
     ///
     /// # Panics

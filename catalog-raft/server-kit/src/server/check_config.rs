@@ -12,9 +12,11 @@ use crate::{
     security::{token_file, transport},
 };
 
-/// Checks the certificates and tokens of `node`, whose layout has been loaded. Writes no file and binds no port.
+/// Checks the addresses, certificates and tokens of `node`, whose layout has been loaded. Writes no file and binds no
+/// port.
 pub fn check_config(layout: &Layout, node: &str) -> anyhow::Result<()> {
     super::log::log_filter()?;
+    layout.check_exposure()?;
     let mut checked = vec!["layout"];
     if let Some(configs) = transport::of(layout, node)?.credentials().map(|credentials| credentials.configs()) {
         // Fail on an invalid certificate for browsers: the running server may still hold a valid one, and a restart

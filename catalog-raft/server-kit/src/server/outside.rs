@@ -22,31 +22,25 @@ const BIND_TIMEOUT: Duration = Duration::from_secs(3);
 /// The pause between two attempts to bind an address.
 const BIND_PAUSE: Duration = Duration::from_millis(50);
 
-/// Binds a listener with `SO_REUSEADDR`. Refuses a non-loopback address unless the layout requires TLS or sets
-/// `insecure`.
+/// Binds a listener with `SO_REUSEADDR`. Refuses what [`Layout::check_exposure`] refuses, and likewise a host name that
+/// resolves to an address beyond loopback.
 pub async fn bind(layout: &Layout, address: &str) -> anyhow::Result<TcpListener> {
-    let resolved: Vec<SocketAddr> = tokio::net::lookup_host(address)
+    layout.check_exposure()?;
+    let mut resolved = tokio::net::lookup_host(address)
         .await
-        .with_context(|| format!("cannot resolve {address}; correct the layout or the name service"))?
-        .collect();
-    if let Some(open) = resolved.iter().find(|at| !layout.insecure && !layout.is_tls_only() && !at.ip().is_loopback()) {
-        bail!(
-            "{address} is {open}, beyond loopback, and traffic is neither encrypted nor authenticated; \
-             use a loopback address, add [tls], or say `insecure = true` in the layout if the network is trusted"
-        );
-    }
-    let Some(&at) = resolved.first() else { bail!("{address} resolves to nothing; correct the layout") };
-    if !at.ip().is_loopback() && layout.is_tls_only() && layout.roles.is_none() {
-        tracing::warn!(
-            "{address} is beyond loopback, and whoever reaches an HTTP port can change everything: add [roles]"
-        );
-    }
-    // A dev store's launcher has its own warning.
-    if !at.ip().is_loopback() && !layout.is_tls_only() && !layout.is_dev_store {
-        tracing::warn!(
-            "INSECURE: {address} is beyond loopback, and traffic is neither encrypted nor authenticated: whoever reaches \
-             it can read and change everything. The layout says `insecure = true`: keep strangers off this network"
-        );
+        .with_context(|| format!("cannot resolve {address}; correct the layout or the name service"))?;
+    let Some(at) = resolved.next() else { bail!("{address} resolves to nothing; correct the layout") };
+    if !at.ip().is_loopback() && !layout.is_secured() {
+        if !layout.insecure && layout.published.is_none() {
+            return Err(layout.refuse_exposure(&format!("{address} is {at}")).into());
+        }
+        // A dev store's launcher has its own warning.
+        if layout.insecure && !layout.is_dev_store {
+            tracing::warn!(
+                "INSECURE: {address} is beyond loopback, and lacks TLS or tokens: whoever reaches it can read and change \
+                 everything. The layout says `insecure = true`: keep strangers off this network"
+            );
+        }
     }
     let began = Instant::now();
     loop {

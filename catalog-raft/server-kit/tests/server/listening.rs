@@ -10,6 +10,9 @@ async fn a_server_listens_beyond_loopback_only_if_its_layout_says_insecure() {
     assert!(server::bind(&layout, "127.0.0.1:0").await.is_ok());
     let error = server::bind(&layout, "0.0.0.0:0").await.expect_err("beyond loopback").to_string();
     assert!(error.contains("insecure = true"), "{error}");
+    let without_roles = Layout { tls: Some(cluster_config::Tls::default()), ..layout.clone() };
+    let error = server::bind(&without_roles, "0.0.0.0:0").await.expect_err("anybody has all rights").to_string();
+    assert!(error.contains("add [roles]"), "{error}");
     let open = Layout { insecure: true, ..layout };
     assert!(server::bind(&open, "0.0.0.0:0").await.is_ok());
 }

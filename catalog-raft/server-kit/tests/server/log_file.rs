@@ -13,6 +13,7 @@ fn a_log_has_time_level_thread_and_fields_keeps_panics_and_is_rotated() {
         config: "4".into(),
         instance: 1,
         run_dir: run_dir.clone(),
+        published: None,
         log_stderr: false,
         check: false,
         check_config: false,

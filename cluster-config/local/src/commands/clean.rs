@@ -1,24 +1,39 @@
-//! `clean`: removes the files that a cluster has created in its run folder, and nothing else.
+//! `clean`: clears a run folder for a new store. It takes only the files that a cluster has created, and sets a store
+//! aside instead of deleting it.
 
-use std::{fs, io, path::Path};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    thread,
+    time::Duration,
+};
 
 use anyhow::{Context, bail, ensure};
-use cluster_config::hint::TOOL;
-use local_cluster::{launch::ARCHIVER, run_folder};
-use server_kit::say;
+use cluster_config::{
+    folder::{self, GIT_IGNORE},
+    hint::TOOL,
+};
+use installer::rescue::new_aside_name;
+use local_cluster::{
+    run_files::{self, FOUNDED, is_replica_folder, is_server_file},
+    run_folder,
+};
+use server_kit::{say, text::shell_word};
 
 use super::down::running_in;
 
-/// The files and folders that the launcher and the demo create in the run folder.
-const LAUNCHER_FILES: [&str; 8] =
-    ["cluster.json", "group.lock", "keeper.lock", "keeper.out", "rescue", "rescue.lock", "demo", "demo.txt"];
+/// The files and folders that the launcher creates in the run folder.
+const LAUNCHER_FILES: [&str; 7] =
+    ["cluster.json", FOUNDED, "group.lock", "keeper.lock", "keeper.out", "rescue", "rescue.lock"];
+/// What the demo leaves. Its orders are made up, so it is always deleted.
+const DEMO_FILES: [&str; 2] = ["demo", "demo.txt"];
 /// The cluster's copy of an included layout, and the files that it refers to. If the layout is the user's own, files
 /// with these names belong to the user and are kept.
 const LAYOUT_FILES: [&str; 5] = ["layout.toml", "no-items.csv", "tokens.toml", "tls", "tls-authority"];
-/// The extensions of a server's files, as in `catalog-1.log`. A rotated log has a number after the extension.
-const SERVER_FILES: [&str; 7] = ["log", "out", "pid", "pid.new", "lock", "audit.jsonl", "audit-refused.jsonl"];
+/// The pause before another name is tried for the folder of old data. The name has the time in seconds.
+const NAME_PAUSE: Duration = Duration::from_millis(100);
 
-/// Removes the cluster's files from `run_dir`, and prints the other files that it keeps, except for the built programs.
+/// Takes the cluster's files out of `run_dir`, and prints the other files that it keeps, except for the built programs.
 pub fn clean(run_dir: &Path) -> anyhow::Result<()> {
     if !run_dir.exists() {
         say!("nothing to clean");
@@ -38,31 +53,63 @@ pub fn clean(run_dir: &Path) -> anyhow::Result<()> {
         "{shown} does not look like the run folder of a cluster; nothing was removed. Name the right one with --run-dir"
     );
     let has_own_layout = run_folder::has_layout_copy(run_dir);
-    let names: io::Result<Vec<_>> =
-        fs::read_dir(run_dir).and_then(|entries| entries.map(|entry| Ok(entry?.file_name())).collect());
-    let mut names = names.with_context(|| format!("cannot read {shown}"))?;
-    // Remove `cluster.json` last: it marks the run folder, so an interrupted `clean` can be repeated.
-    names.sort_by_key(|name| (name == "cluster.json", name.clone()));
-    let (data, kept): (Vec<_>, Vec<_>) =
-        names.iter().partition(|name| name.to_str().is_some_and(|name| is_clusters(name, has_own_layout)));
-    for name in kept.iter().filter(|name| **name != "bin" && !name.to_string_lossy().starts_with("built")) {
+    let mut names = run_files::names(run_dir)?;
+    // The order makes an interrupted `clean` safe to repeat. A replica's folder shows that the other files belong to a
+    // store, and `cluster.json` marks the run folder.
+    names.sort_by_key(|name| (name == "cluster.json", name == FOUNDED, is_replica_folder(name)));
+    let (own, kept): (Vec<_>, Vec<_>) = names.into_iter().partition(|name| is_clusters(name, has_own_layout));
+    for name in kept.iter().filter(|name| !["bin", GIT_IGNORE].contains(&name.as_str()) && !name.starts_with("built")) {
         say!("kept {}: it is not this cluster's data", run_dir.join(name).display());
     }
-    if data.is_empty() {
+    if own.is_empty() {
         say!("nothing to clean");
         return Ok(());
     }
-    for path in data.into_iter().map(|name| run_dir.join(name)) {
+    // After `FOUNDED`, missing replicas are on a disk that is not mounted, and still need their certificates.
+    let has_store = own.iter().any(|name| is_replica_folder(name) || name == FOUNDED);
+    let (moved, removed): (Vec<_>, Vec<_>) =
+        own.into_iter().partition(|name| has_store && !DEMO_FILES.contains(&name.as_str()));
+    for path in removed.iter().map(|name| run_dir.join(name)) {
         let removed = if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
         removed.with_context(|| format!("cannot remove {}", path.display()))?;
+    }
+    if has_store {
+        return set_aside(run_dir, &moved);
     }
     if kept.is_empty() {
         fs::remove_dir(run_dir).with_context(|| format!("cannot remove {shown}"))?;
         say!("removed {shown}");
     } else {
-        say!("removed the data in {shown}");
+        say!("removed the cluster's files in {shown}, which had no store");
     }
     Ok(())
+}
+
+/// Moves the files `names` of `run_dir` into a new subfolder, and prints the way back.
+fn set_aside(run_dir: &Path, names: &[String]) -> anyhow::Result<()> {
+    let target = unused_folder(run_dir);
+    folder::create_private(&target).with_context(|| format!("cannot make {}", target.display()))?;
+    for name in names {
+        let path = run_dir.join(name);
+        fs::rename(&path, target.join(name)).with_context(|| {
+            format!("cannot move {} to {}: move it by hand, and run this again", path.display(), target.display())
+        })?;
+    }
+    let [from, to] = [&target, run_dir].map(|path| shell_word(&path.to_string_lossy()).to_string());
+    say!("the store is set aside in {from}, and the next {TOOL} up starts a new one");
+    say!("to get it back, first {TOOL} clean any newer store, and run: mv {from}/* {to}/");
+    say!("to delete it for good: rm -r {from}");
+    Ok(())
+}
+
+fn unused_folder(run_dir: &Path) -> PathBuf {
+    loop {
+        let folder = run_dir.join(new_aside_name());
+        if !folder.exists() {
+            return folder;
+        }
+        thread::sleep(NAME_PAUSE);
+    }
 }
 
 /// Whether a cluster or a build has used this folder.
@@ -71,15 +118,9 @@ pub fn is_run_folder(folder: &Path) -> bool {
 }
 
 fn is_clusters(name: &str, has_own_layout: bool) -> bool {
-    let is_number = |text: &str| text.parse::<u64>().is_ok();
-    let is_numbered = |name: &str, kind: &str| name.strip_prefix(kind).is_some_and(is_number);
-    let is_server_file = name.split_once('.').is_some_and(|(server, kind)| {
-        let kind = kind.rsplit_once('.').filter(|(_, rotation)| is_number(rotation)).map_or(kind, |(kind, _)| kind);
-        let is_node = ["catalog-", "order-", "frontend-"].iter().any(|prefix| is_numbered(server, prefix));
-        (is_node || server == ARCHIVER) && SERVER_FILES.contains(&kind)
-    });
-    is_server_file
-        || is_numbered(name, "catalog-")
+    is_server_file(name)
+        || is_replica_folder(name)
         || LAUNCHER_FILES.contains(&name)
+        || DEMO_FILES.contains(&name)
         || (has_own_layout && LAYOUT_FILES.contains(&name))
 }

@@ -8,7 +8,10 @@ use std::{
 use anyhow::{Context, bail, ensure};
 use cluster_config::hint::TOOL;
 use http_api::symptoms::HALTED;
-use local_cluster::launch::{ARCHIVER, Cluster};
+use local_cluster::{
+    launch::{ARCHIVER, Cluster},
+    run_files,
+};
 use server_kit::say;
 
 use super::{
@@ -42,6 +45,7 @@ pub async fn restart(cluster: &Cluster, name: &str, from: Option<&Path>) -> anyh
     if let Some(from) = from {
         up::install(cluster, from)?;
     }
+    run_files::make_private(&cluster.run_dir)?;
     if name == ARCHIVER {
         return archiver::restart(cluster);
     }

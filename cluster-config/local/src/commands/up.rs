@@ -6,7 +6,7 @@ use anyhow::{Context, anyhow, ensure};
 use cluster_config::hint::{NODE, TOOL};
 use local_cluster::{
     launch::{Cluster, State},
-    run_folder, secure,
+    run_files, run_folder, secure,
 };
 use server_kit::{say, table::table};
 use tokio::signal::unix::{SignalKind, signal};
@@ -41,6 +41,7 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
     if check {
         return Ok(ExitCode::from(INCOMPLETE));
     }
+    cluster.layout.check_exposure()?;
     if from.is_some() {
         level::refuse_old_store(cluster).await?;
     }
@@ -60,6 +61,7 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
             install(cluster, from)?;
         }
         run_folder::remember(cluster)?;
+        run_files::make_private(&cluster.run_dir)?;
     }
     let mut started = Vec::new();
     // From here on Ctrl-C must be handled, because the started servers would otherwise keep running.

@@ -103,6 +103,15 @@ fn files(folder: &Path) -> Vec<String> {
     names
 }
 
+/// Deletes the folder in which `clean` has set a store aside, and returns the names of the files that it had.
+fn take_aside(run_dir: &Path) -> Vec<String> {
+    let aside = run_dir.join(files(run_dir).iter().find(|name| name.starts_with("before.")).expect("a folder"));
+    assert_eq!(aside.metadata().expect("a folder").permissions().mode() & 0o777, 0o700);
+    let names = files(&aside).into_iter().filter(|name| name != ".gitignore").collect();
+    std::fs::remove_dir_all(aside).expect("it can be removed");
+    names
+}
+
 /// `cluster-config status | true`
 #[test]
 fn commands_finish_when_nobody_reads_their_output() {
@@ -143,7 +152,7 @@ fn commands_finish_when_nobody_reads_their_output() {
 }
 
 #[test]
-fn clean_removes_data_and_keeps_programs() {
+fn clean_sets_data_aside_and_keeps_programs() {
     let test = TestFolder::running(&["catalog-2"]);
     let run_dir = &test.cluster.run_dir;
     std::fs::create_dir_all(run_dir.join("catalog-2/db")).expect("a folder");
@@ -160,7 +169,9 @@ fn clean_removes_data_and_keeps_programs() {
 
     assert_eq!(test.run(&["down"]).status, Some(0));
     let cleaned = test.run(&["clean"]);
-    assert!(cleaned.status == Some(0) && cleaned.out.starts_with("removed the data in "), "{cleaned:?}");
+    assert!(cleaned.status == Some(0) && cleaned.out.starts_with("the store is set aside in "), "{cleaned:?}");
+    let aside = take_aside(run_dir);
+    assert!(["catalog-2", "catalog-2.out", "cluster.json"].iter().all(|name| aside.contains(&(*name).to_owned())));
     assert_eq!(files(run_dir), ["bin", "built"]);
     assert_eq!(files(&run_dir.join("bin")), ["catalog-raft", "frontend", "order"]);
     let again = test.run(&["clean"]);
@@ -181,6 +192,16 @@ fn clean_removes_data_and_keeps_programs() {
     assert_eq!(test.run(&["clean"]).status, Some(0));
     assert!(!run_dir.exists());
     assert_eq!(test.run(&["clean"]).out, "nothing to clean\n");
+}
+
+#[test]
+fn a_new_run_folder_is_closed_to_other_users_and_to_git() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let run_dir = folder.path().join("run");
+    let cluster = local_cluster::run_folder::create(None, &run_dir).expect("a cluster");
+    local_cluster::run_folder::remember(&cluster).expect("a file");
+    assert_eq!(run_dir.metadata().expect("a folder").permissions().mode() & 0o777, 0o700);
+    assert_eq!(files(&run_dir), [".gitignore", "cluster.json"]);
 }
 
 #[test]
@@ -324,6 +345,10 @@ fn clean_keeps_and_names_what_no_cluster_made() {
     }
     let cleaned = test.run(&["clean"]);
     assert_eq!(cleaned.status, Some(0), "{cleaned:?}");
+    assert_eq!(
+        take_aside(run_dir),
+        ["archiver.log", "catalog-1", "catalog-1.log.2", "cluster.json", "frontend-1.audit.jsonl.1"]
+    );
     let kept: Vec<_> = kept.split(' ').filter_map(|file| file.split('/').next()).collect();
     assert_eq!(files(run_dir), [&["bin", "built"], &kept[..]].concat());
     assert!(kept.iter().all(|name| cleaned.out.contains(&format!("/{name}: it is not"))), "{cleaned:?}");

@@ -35,7 +35,7 @@ async fn run(programs: &Path, folder: &Path, line: &str) -> Result<String, Strin
 async fn write_folder(old: &Path, folder: &Path) -> String {
     let printed = run(old, folder, "cluster-config init 127.0.0.1 --currency EUR").await.unwrap();
     let layout = folder.join("shop/layout.toml");
-    let text = fs::read_to_string(&layout).unwrap().replace("allow_new_store = false", "allow_new_store = true");
+    let text = fs::read_to_string(&layout).unwrap();
     let mut free = free_addresses(4).unwrap().into_iter();
     let with_free_port = |line: &str| match line.split_once("127.0.0.1:") {
         Some((key, _)) => format!("{key}{}\"\n", free.next().unwrap()),
@@ -88,6 +88,7 @@ async fn run_and_change_a_store(old: &Path, folder: &Path) {
     run(&new, folder, "cluster-config -c shop/layout.toml bundle").await.unwrap();
     assert!(fs::read(folder.join(BUNDLE)).unwrap() == written, "an unchanged folder keeps its bundles");
 
+    run(&new, folder, "catalog-raft -c machine/layout.toml -i 1 --run-dir data --new-store").await.unwrap();
     let start = |server| command(&new, folder, &format!("{server} -c machine/layout.toml -i 1 --run-dir data")).spawn();
     let _servers = BINARIES.map(|server| start(server).unwrap());
     let ctl = async |line: &str| run(&new, folder, &format!("catalogctl -c shop/layout.toml {line}")).await;
