@@ -118,6 +118,10 @@ recovery:
   identitySecret: ""
   # More arguments of catalog-raft --recover, such as [--until, "2030-01-31T18:00:00Z"].
   args: []
+  # A name, such as restore-1. The data on the volumes first moves to their folder before.NAME. Without it, the volumes must be empty.
+  setAside: ""
+  # The name of data that was set aside. It comes back, and nothing is restored.
+  putBack: ""
 
 # These need the Prometheus Operator.
 monitoring:

@@ -1,26 +1,12 @@
-{{- if .Values.recovery.enabled }}
+{{- if and .Values.recovery.enabled (not .Values.recovery.putBack) }}
 {{- $name := include "store.name" . }}
 {{- $isArchive := eq .Values.recovery.from "archive" }}
 {{- if and $isArchive (not .Values.archive.url) }}{{ fail "recovery needs archive.url, or recovery.from=stdin" }}{{ end }}
 {{- if and $isArchive .Values.archive.recipients (not .Values.recovery.identitySecret) }}
 {{- fail "the archive is encrypted: set recovery.identitySecret" }}
 {{- end }}
-{{- /* The replica with the lowest id founds the group. */}}
-{{- $ids := include "store.ids" . | fromJson }}
-{{- $founder := "1" }}
-{{- range $pod, $id := $ids }}{{ if lt (int $id) (int (get $ids $founder)) }}{{ $founder = $pod }}{{ end }}{{ end }}
-{{- $host := printf "%s-catalog-%s" $name $founder }}
-{{- if not (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s" $host)) }}
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: data-{{ $host }}
-  labels: {{- include "store.labels" (list . "catalog") | nindent 4 }}
-  # The StatefulSet takes it over.
-  annotations: {helm.sh/resource-policy: keep}
-spec: {{- include "store.claim" . | nindent 2 }}
----
-{{- end }}
+{{- $host := printf "%s-catalog-%s" $name (include "store.founder" .) }}
+{{- include "store.missingClaim" (list . $host) }}
 {{- $labels := include "store.labels" (list . "recovery") }}
 apiVersion: batch/v1
 kind: Job
@@ -37,8 +23,10 @@ spec:
     spec:
       restartPolicy: Never
       {{- include "store.pod" (list . .Values.catalog) | nindent 6 }}
-      {{- if $isArchive }}
+      {{- if or $isArchive .Values.recovery.setAside }}
       initContainers:
+      {{- end }}
+      {{- if $isArchive }}
         - name: recover
           {{- include "store.image" (list . "catalog-raft") | nindent 10 }}
           args:
@@ -58,6 +46,9 @@ spec:
             {{- if .Values.recovery.identitySecret }}
             - {name: identity, mountPath: /identity, readOnly: true}
             {{- end }}
+      {{- end }}
+      {{- if .Values.recovery.setAside }}
+        {{- include "store.aside" . | nindent 8 }}
       {{- end }}
       containers:
         - name: restore
