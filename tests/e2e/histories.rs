@@ -31,12 +31,13 @@ async fn buy(cluster: &TestCluster, times: usize) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_last_backup_before_a_new_store_or_a_restore_is_never_removed() {
-    let mut cluster = TestCluster::start("histories", Options::single()).await;
+    let cluster = TestCluster::start("histories", Options::single()).await;
     buy(&cluster, 3).await;
     assert!(!sh(&cluster, HOURLY, 0, "3 orders").await.contains(WARNING));
     sh(&cluster, "catalogctl backup one.backup", 0, "3 orders").await;
 
     lose_all_disks(&cluster);
+    cluster.permit_new_store();
     cluster.start_all().await.unwrap();
     buy(&cluster, 1).await;
     let said = sh(&cluster, &format!("{HOURLY} -o json"), 0, WARNING).await;
@@ -45,12 +46,9 @@ async fn the_last_backup_before_a_new_store_or_a_restore_is_never_removed() {
     sh(&cluster, "catalogctl backup one.backup", 0, "one.backup.earlier-1 has 3").await;
 
     lose_all_disks(&cluster);
-    let layout = fs::read_to_string(&cluster.cluster.selector).unwrap();
-    fs::write(&cluster.cluster.selector, format!("allow_new_store = false\n{layout}")).unwrap();
-    cluster.reload_layout();
     cluster.launch("catalog-1");
     let refusal = cluster.wait_serving(&["catalog-1"]).await.unwrap_err().to_string();
-    assert!(refusal.contains("`allow_new_store = false`") && refusal.contains("--restore"), "{refusal}");
+    assert!(refusal.contains("without permission") && refusal.contains("--restore"), "{refusal}");
 
     let (is_staged, said) = cluster.restore(cluster.data("one.backup.earlier-1").to_str().unwrap()).await;
     assert!(is_staged, "{said}");

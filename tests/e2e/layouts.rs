@@ -1,7 +1,5 @@
 //! The same programs run each layout with `-c N -i N`, and a layout with one replica works like one with three.
 
-mod founding;
-
 use std::process::{Command, Output};
 
 use futures::future::join_all;

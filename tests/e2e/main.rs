@@ -12,6 +12,7 @@ mod dev_store;
 mod disk;
 mod failed_entries;
 mod faulty_peers;
+mod founding;
 mod golden;
 mod histories;
 mod idle;

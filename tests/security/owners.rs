@@ -61,7 +61,11 @@ async fn a_till_reaches_only_its_own_orders_and_holds() {
             let problem = document(request.bearer_auth(&other)).await;
             assert_eq!((&problem["status"], &problem["type"]), (&json!(403), &json!("/problems/not-owner")), "{shown}");
         }
-        assert_eq!(status(http.get(format!("{server}/buy/1")).header("idempotency-key", "receipt-42").bearer_auth(&other)).await, 403);
+        assert_eq!(
+            status(http.get(format!("{server}/buy/1")).header("idempotency-key", "receipt-42").bearer_auth(&other))
+                .await,
+            403
+        );
         for permitted in [&owner, &reader] {
             assert_eq!(document(http.get(url("orders/receipt-42")).bearer_auth(permitted)).await["customer"], "ada");
         }
@@ -73,10 +77,12 @@ async fn a_till_reaches_only_its_own_orders_and_holds() {
 
     // The order server replaces what a client claims about itself in a binary batch.
     let cancellation = Action::Cancel(Cancellation::new(placed["id"].as_str().unwrap().parse().unwrap()));
-    let mut command = Command::new(CommandId::new(), KeyOrigin::Made, placed["revision"].as_u64().unwrap(), cancellation);
+    let mut command =
+        Command::new(CommandId::new(), KeyOrigin::Made, placed["revision"].as_u64().unwrap(), cancellation);
     command.by = Some("token:operator".into());
     let body = encode_batch(&PlaceBatch { commands: vec![&command], wait_ms: 60_000 });
-    let binary = http.post(cluster.url("order-1") + BATCH_PATH).header(LEVEL_HEADER, NEWEST_LEVEL.to_string()).body(body);
+    let binary =
+        http.post(cluster.url("order-1") + BATCH_PATH).header(LEVEL_HEADER, NEWEST_LEVEL.to_string()).body(body);
     assert_eq!(status(binary.bearer_auth(&other)).await, 200);
     assert_eq!(document(make(&front, "orders", "receipt-42").bearer_auth(&owner)).await["state"], "placed");
 }

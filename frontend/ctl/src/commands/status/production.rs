@@ -83,9 +83,6 @@ fn check_settings(verdict: &mut Verdict, layout: &Layout) {
             "give clients tokens, and set anyone = [\"browse\"] under [roles]",
         );
     }
-    if layout.allows_new_store {
-        verdict.gap("empty disks would found a new store", "put allow_new_store = false at the top of the layout");
-    }
 }
 
 /// Checks that each running server uses the layout's current settings, and can connect to its peers.
