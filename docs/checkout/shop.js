@@ -3,9 +3,12 @@
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
 
-import { CancellationUnclear, CountedSince, NoSuchOrder, OutOfStock, Refused, Store } from "catalog-store";
+import { CancellationUnclear, CountedSince, NoSuchOrder, NotOwner, OutOfStock, Refused, Store, StoreClosed } from "catalog-store";
 
-const store = new Store(process.env.STORE ?? "http://127.0.0.1:35303", { token: process.env.CATALOG_STORE_TOKEN });
+const store = new Store(process.env.STORE ?? "http://127.0.0.1:35303", {
+  token: process.env.CATALOG_STORE_TOKEN,
+  allowHttp: process.env.CATALOG_STORE_ALLOW_HTTP === "yes",
+});
 const PROVIDER = process.env.PROVIDER ?? "http://127.0.0.1:8001";
 const HOLD_SECONDS = Number(process.env.HOLD_SECONDS ?? 2100); // A Stripe checkout lasts at least 30 minutes.
 // What each code takes off, in minor units.
@@ -68,7 +71,11 @@ async function paid(request) {
   try {
     return [200, { outcome: await settle(payment, order), order }];
   } catch (error) {
-    if (!(error instanceof ReviewError)) throw new Error(String(error)); // The provider calls again.
+    if (error instanceof Refused) {
+      console.error(`payment ${payment.id} is not settled yet: ${error.message}`);
+      return [503, error.problem]; // The provider calls again.
+    }
+    if (!(error instanceof ReviewError)) throw new Error(String(error));
     console.error(`REVIEW payment ${payment.id}, order ${order}: ${error.message}`);
     return [200, { outcome: "review", order, detail: error.message }];
   }
@@ -94,6 +101,7 @@ async function settle(payment, id) {
   if (!order && metadata.sold) throw new ReviewError("it may have been shipped, but the store has no order");
   // After this, no request that is on its way can buy it.
   if (!order) await store.orders.cancel(id, { unless_bought: true });
+  if (status === "pending" && order) await mark(payment, "placed");
   if (status === "pending") return "pending";
   if (!order || order.state === "cancelled") return refund(payment.id, amount, amount - refunded);
   const credited = (order.returned_total ?? 0) + (order.refunded ?? 0);
@@ -103,14 +111,21 @@ async function settle(payment, id) {
   }
   // Perhaps for an exchange: whoever took the units back decides about the money.
   if (order.returned) return "returned";
-  // The provider still knows this after the store is restored.
-  if (!metadata.sold && !(await provider(`/${payment.id}`, { metadata: { sold: "yes" } }))) throw new Error("it is not marked as sold");
+  await mark(payment, "sold");
   return "sold"; // Ship it, once for each order id.
+}
+
+// Notes at the provider what the store has done, because the provider still knows it after a restore.
+/** @param {Json} payment @param {string} name */
+async function mark({ id, metadata }, name) {
+  if (!metadata[name] && !(await provider(`/${id}`, { metadata: { [name]: "yes" } }))) throw new Error(`it is not marked as ${name}`);
 }
 
 // Returns the payment's order, or null if the store says that there will be none.
 /** @param {Json} payment @param {string} id */
 async function buy(payment, id) {
+  // Only an order that the store once had may pass while it is closed. A new one could take a lost order's units.
+  const lost = payment.metadata.sold || payment.metadata.placed ? true : undefined;
   let hold;
   try {
     hold = await store.holds.get(id, { read: "linearizable" }).catch((gone) => {
@@ -118,10 +133,10 @@ async function buy(payment, id) {
       // After a restore: hold it again, under the same id.
       const lines = Array.from(JSON.parse(payment.metadata.lines), ([n, q, c]) => ({ item_number: n, quantity: q, max_unit_cost: c }));
       const discount = Number(payment.metadata.discount ?? 0) || null;
-      return store.holds.create(lines, { key: id, discount, customer: payment.metadata.customer || null });
+      return store.holds.create(lines, { key: id, lost, discount, customer: payment.metadata.customer || null });
     });
     if (!paysFor(payment, hold)) throw new ReviewError("the amount is not the total of the hold");
-    return await store.holds.buy(id);
+    return await store.holds.buy(id, { lost });
   } catch (error) {
     if (!isFinal(error) || error.order) throw error; // With `order`, another callback was faster.
     if (error.cancelled || error.released || error.code === "cancelled") return null;
@@ -151,8 +166,8 @@ function providerAmount({ total, currency }) {
 const paysFor = ({ currency, subtotal }, purchase) => [null, purchase.currency].includes(currency) && subtotal === providerAmount(purchase);
 
 /** @param {unknown} error @returns {error is Refused} */
-// A wrong token settles nothing.
-const isFinal = (error) => error instanceof Refused && ![401, 403].includes(error.status);
+// A wrong token or a closed store settles nothing.
+const isFinal = (error) => error instanceof Refused && ![401, 403, 503].includes(error.status);
 
 // Null if the provider refuses. Throws without a definite answer: 409 means that the key is in progress.
 /** @param {string} path @param {Json} [body] @param {string} [key] @returns {Promise<Json | null>} */
@@ -169,7 +184,8 @@ function failure(error) {
   console.error(String(error));
   const mayComeBack = (error.waiting || error.left + error.held >= error.wanted) && error instanceof OutOfStock;
   if (mayComeBack) return [409, { ...error.problem, type: "/problems/in-other-baskets", title: "In other baskets" }];
-  if (isFinal(error)) return [error.status, error.problem]; // Sold out, another price: the page tells the customer.
+  // Sold out, another price, closed: the page tells the customer.
+  if (isFinal(error) || error instanceof StoreClosed || error instanceof NotOwner) return [error.status, error.problem];
   if (error instanceof TypeError || error instanceof SyntaxError) return [400, { detail: `the request is malformed: ${error}` }];
   return [503, { detail: "there is no answer yet: send the same again" }];
 }

@@ -15,6 +15,7 @@ from catalog_store import (
     CountedSince,
     NoSuchHold,
     NoSuchOrder,
+    NotOwner,
     OutOfStock,
     Refused,
     Store,
@@ -25,7 +26,12 @@ from catalog_store import (
 Json = dict[str, Any]
 
 env = os.environ.get
-store = Store(env("STORE", "http://127.0.0.1:35303"), token=env("CATALOG_STORE_TOKEN"), ca=env("STORE_CA"))
+store = Store(
+    env("STORE", "http://127.0.0.1:35303"),
+    token=env("CATALOG_STORE_TOKEN"),
+    ca=env("STORE_CA"),
+    allow_http=env("CATALOG_STORE_ALLOW_HTTP") == "yes",
+)
 payments = httpx.Client(base_url=env("PROVIDER", "http://127.0.0.1:8001"))
 HOLD_SECONDS = int(env("HOLD_SECONDS", "2100"))  # A Stripe checkout lasts at least 30 minutes.
 VOUCHERS: dict[str, int] = json.loads(env("VOUCHERS", "{}"))  # What each code takes off, in minor units.
@@ -90,6 +96,7 @@ def paid(request: Json) -> tuple[int, Json]:
         sys.stderr.write(f"REVIEW payment {payment['id']}, order {metadata['order']}: {why}\n")
         return 200, {"outcome": "review", "order": metadata["order"], "detail": str(why)}
     except Refused as refusal:
+        sys.stderr.write(f"payment {payment['id']} is not settled yet: {refusal}\n")
         return 503, refusal.problem  # The provider calls again.
 
 
@@ -113,6 +120,8 @@ def settle(payment: Json, id: str) -> str:
             raise ReviewError("it may have been shipped, but the store has no order")
         store.orders.cancel(id, unless_bought=True)  # After this, no request that is on its way can buy it.
     if payment["status"] == "pending":
+        if order:
+            mark(payment, "placed")
         return "pending"
     if order is None or order.state == "cancelled":
         return refund(payment["id"], payment["amount"], payment["amount"] - payment["refunded"])
@@ -122,13 +131,20 @@ def settle(payment: Json, id: str) -> str:
         raise ReviewError("the order stands, but the money does not match it")
     if order.returned:
         return "returned"  # Perhaps for an exchange: whoever took the units back decides about the money.
-    if not payment["metadata"].get("sold"):  # The provider still knows this after the store is restored.
-        payments.post(f"/payments/{payment['id']}", json={"metadata": {"sold": "yes"}}).raise_for_status()
+    mark(payment, "sold")
     return "sold"  # Ship it, once for each order id.
+
+
+def mark(payment: Json, name: str) -> None:
+    """Notes at the provider what the store has done, because the provider still knows it after a restore."""
+    if not payment["metadata"].get(name):
+        payments.post(f"/payments/{payment['id']}", json={"metadata": {name: "yes"}}).raise_for_status()
 
 
 def buy(payment: Json, id: str) -> types.Order | None:
     """Returns the payment's order, or None if the store says that there will be none."""
+    # Only an order that the store once had may pass while it is closed. A new one could take a lost order's units.
+    lost = True if payment["metadata"].get("sold") or payment["metadata"].get("placed") else None
     hold = None
     try:
         try:
@@ -141,12 +157,13 @@ def buy(payment: Json, id: str) -> types.Order | None:
             lines: Any = [{"item_number": n, "quantity": q, "max_unit_cost": c} for n, q, c in kept]
             customer = payment["metadata"].get("customer") or None
             discount = int(payment["metadata"].get("discount", 0)) or None
-            hold = store.holds.create(lines, key=id, customer=customer, discount=discount)
+            hold = store.holds.create(lines, key=id, customer=customer, discount=discount, lost=lost)
         if not pays_for(payment, hold):
             raise ReviewError("the amount is not the total of the hold")
-        return store.holds.buy(id)
+        return store.holds.buy(id, lost=lost)
     except Refused as refusal:
-        if refusal.order or refusal.status in (401, 403):  # Another callback was faster, or the token is wrong.
+        # Another callback was faster, the token is wrong, or the store is closed.
+        if refusal.order or refusal.status in (401, 403, 503):
             raise
         if refusal.cancelled or refusal.released or refusal.code == "cancelled":
             return None
@@ -191,8 +208,8 @@ class Shop(BaseHTTPRequestHandler):
         except (StoreError, httpx.HTTPError) as error:
             self.log_error("%s", error)
             status, body = 503, {"detail": "there is no answer yet: send the same again"}
-            if isinstance(error, Refused) and error.status not in (401, 403):
-                status, body = error.status, error.problem  # Sold out, another price: the page tells the customer.
+            if isinstance(error, NotOwner) or (isinstance(error, Refused) and error.status not in (401, 403)):
+                status, body = error.status, error.problem  # Sold out, closed: the page tells the customer.
             if isinstance(error, OutOfStock) and (error.waiting or error.left + error.held >= error.wanted):
                 body.update(type="/problems/in-other-baskets", title="In other baskets")  # They may come back.
         except (KeyError, TypeError, ValueError) as error:

@@ -34,6 +34,8 @@ async fn sell(example: &Example) {
     if !example.can_run() {
         return;
     }
+    let refusal = example.refusal_of("http://store.invalid").await;
+    assert!(refusal.contains("the token would be sent unencrypted"), "{refusal}");
     let rare: Vec<_> = (2..100).map(|n| format!("{n},Rare,Books,50,2\n")).collect();
     let items = format!("item_number,title,topic,cost,quantity\n1,Plenty,Books,50,100\n{}", rare.concat());
     let options = Options::single().items_csv(items).secure().quiet();
@@ -64,7 +66,9 @@ async fn sell(example: &Example) {
     a_pause_refunds_nothing(&shop).await;
     a_voucher_is_paid_and_paid_back_to_the_cent(&shop).await;
     resent_payments_give_a_restored_store_its_true_stock(&shop).await;
+    a_closed_store_sells_nothing_new_and_refunds_nothing(&shop).await;
     a_restore_refunds_no_sale(&shop).await;
+    the_checkout_of_another_token_is_left_alone(&shop).await;
     amounts_are_in_the_unit_of_the_provider(&shop).await;
     a_failed_debit_restocks_nothing_that_was_counted_or_shipped(&shop).await;
 }
@@ -326,6 +330,46 @@ async fn resent_payments_give_a_restored_store_its_true_stock(shop: &ShopServer)
     let order = shop.read(&format!("/orders/{}", packs.order)).await;
     assert_eq!(order["total"], 258);
     assert_eq!(order["basket"][0]["title"], "Pack");
+    shop.reopen().await;
+}
+
+/// Sends a request once, which the store must refuse with this problem.
+async fn refused(shop: &ShopServer, path: &str, body: &Value, (status, problem): (u16, &str)) {
+    assert_eq!(shop.ask_once(path, body).await.expect(status).json()["type"], problem);
+}
+
+async fn a_closed_store_sells_nothing_new_and_refunds_nothing(shop: &ShopServer) {
+    let held = shop.checkout(&wanted(PLENTY, 1)).await;
+    shop.back_up().await;
+    let unheard = shop.checkout(&wanted(PLENTY, 1)).await;
+    let debit = shop.checkout(&wanted(PLENTY, 1)).await;
+    assert_eq!(shop.advance(&debit, Pending).await, "pending");
+    shop.restore().await;
+    expect(shop, &debit, ("pending", Some("placed"), 0)).await;
+    let closed = (503, "/problems/store-closed");
+    let new = wanted(PLENTY, 1);
+    refused(shop, "/checkout", &new, closed).await;
+    for checkout in [&held, &unheard] {
+        shop.provider.advance(&checkout.payment, Paid);
+        refused(shop, "/paid", &json!(checkout), closed).await;
+    }
+    shop.reopen().await;
+    for checkout in [&held, &unheard] {
+        expect(shop, checkout, ("sold", Some("placed"), 0)).await;
+    }
+    sold(shop, &new).await;
+}
+
+async fn the_checkout_of_another_token_is_left_alone(shop: &ShopServer) {
+    let lines = json!({"lines": [{"item_number": PLENTY, "quantity": 1}]});
+    let foreign = shop.post("/holds", lines).await.expect(201).json()["id"].as_str().expect("an id").to_owned();
+    let checkout = shop.checkout(&wanted(PLENTY, 1)).await;
+    shop.provider.edit(&checkout.payment, |payment| payment.metadata.extend([("order".into(), foreign.clone())]));
+    shop.provider.advance(&checkout.payment, Paid);
+    refused(shop, "/paid", &json!(checkout), (503, "/problems/not-owner")).await;
+    refused(shop, "/cancel", &json!({"order": foreign}), (403, "/problems/not-owner")).await;
+    assert_eq!(shop.provider.payment(&checkout.payment).refunded, 0);
+    assert_eq!(shop.read(&format!("/holds/{foreign}?read=linearizable")).await["state"], "held");
 }
 
 async fn a_restore_refunds_no_sale(shop: &ShopServer) {
@@ -341,6 +385,7 @@ async fn a_restore_refunds_no_sale(shop: &ShopServer) {
     let long = sold(shop, &json!({"key": "long", "lines": lines})).await;
     shop.restore().await;
     // The shop reopens before the payments are sent again.
+    shop.reopen().await;
     shop.ask("/cancel", &json!(held)).await.expect(200);
     for item in [6, 8] {
         sold(shop, &wanted(item, 1)).await;

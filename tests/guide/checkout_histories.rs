@@ -76,6 +76,7 @@ async fn run(example: &Example, seed: u64) {
     shop.back_up().await;
     shop_for_a_while(&shop, &mut customers, true).await;
     shop.restore().await;
+    shop.reopen().await;
     shop.provider.forget_keys();
     shop_for_a_while(&shop, &mut customers, false).await;
 

@@ -40,6 +40,16 @@ pub const JAVASCRIPT: Example = Example {
 };
 
 impl Example {
+    /// What the program says as it refuses to start with a token for a store at `url`.
+    pub async fn refusal_of(&self, url: &str) -> String {
+        let folder = tempfile::tempdir().expect("a folder");
+        let mut command = Command::new(self.interpreter);
+        command.arg(self.install(folder.path())).env("PYTHONPATH", self.python_path().expect("its packages"));
+        command.envs([("STORE", url), ("CATALOG_STORE_TOKEN", "secret"), ("PORT", "0")]).kill_on_drop(true);
+        let output = timeout(TIMEOUT, command.output()).await.expect("it ends").expect("it runs");
+        String::from_utf8_lossy(&output.stderr).into_owned()
+    }
+
     /// Whether what it needs is there. Reports a skip if not.
     pub fn can_run(&self) -> bool {
         has(self.interpreter, self.package) && self.python_path().is_some()
@@ -176,7 +186,7 @@ impl ShopServer {
         self.cluster.ctl(&["backup", &self.backup_file()]).await;
     }
 
-    /// Loses all disks, and starts again from the backup.
+    /// Loses all disks, and starts again from the backup. The store is then closed.
     pub async fn restore(&self) {
         for node in self.cluster.catalogs() {
             self.cluster.kill(&node).await;
@@ -194,6 +204,10 @@ impl ShopServer {
             if revision >= restored { Ok(()) } else { Err(format!("it is at {revision}")) }
         })
         .await;
+    }
+
+    pub async fn reopen(&self) {
+        self.patch("/shop", json!({"closed": false})).await.expect(200);
     }
 
     fn backup_file(&self) -> String {
