@@ -24,21 +24,24 @@ class Problems:
     set_aside: dict[str, str]
     postponed: dict[str, str]
     unpublished: dict[str, str]
+    # Whether the store is closed after a restore, so that no quantity was published.
+    is_closed: bool = False
 
 
 def sync(store: Store, market: Market, path: Path) -> Problems:
     """Reports the changed orders, and publishes the changed stock. Raises if the store or the marketplace is down."""
     with opened(path) as state:
         try:
-            _run(store, market, state)
+            is_closed = _run(store, market, state)
         except CursorGone:  # The store was restored, and may have lost reports.
             state.start_again()
-            _run(store, market, state)
+            is_closed = _run(store, market, state)
         orders = state.unrecorded.items()
         return Problems(
             set_aside={name: order["reason"] for name, order in orders if not order["is_due"]},
             postponed={name: order["reason"] for name, order in orders if order["is_due"]},
             unpublished=state.unpublished,
+            is_closed=is_closed,
         )
 
 
@@ -57,7 +60,8 @@ def dismiss(path: Path, number: str) -> None:
         state.outdated += state.unrecorded.pop(number)["units"]
 
 
-def _run(store: Store, market: Market, state: State) -> None:
+def _run(store: Store, market: Market, state: State) -> bool:
+    """Returns whether the store is closed."""
     # A cursor from before this run's reports, so that no restore that loses one goes unnoticed.
     follow_items(store, state)
     now = market.now()
@@ -70,8 +74,13 @@ def _run(store: Store, market: Market, state: State) -> None:
     state.seen_listings = listings
     state.asked_at = now
 
+    # Before the items are read, so that no figure from before the reopening is published.
+    is_closed = bool(store.shop.get().closed)
     follow_items(store, state)
     while state.new_skus:
         intake.report_matchable()
         follow_items(store, state)
-    publish(market, state)
+    # A closed store still counts the units of other channels' lost orders as unsold.
+    if not is_closed:
+        publish(market, state)
+    return is_closed

@@ -63,7 +63,7 @@ def catalogctl(*arguments: str) -> str:
 
 
 def back_up() -> Callable[[], None]:
-    """Returns the function that restores this moment."""
+    """Returns the function that restores this moment, after which the store is closed."""
     folder = Path(os.environ["STORE_RUN_DIR"])
     backup = str(folder / f"{uuid.uuid4()}.backup")
     catalogctl("backup", backup)
@@ -76,6 +76,12 @@ def back_up() -> Callable[[], None]:
         operate("up")
 
     return restore
+
+
+def reopen() -> None:
+    """Lets a restored store sell again."""
+    shop = send("PATCH", "/v1/shop", {"closed": False})
+    assert "type" not in shop and "closed" not in shop, shop
 
 
 def kill_leader() -> str:

@@ -80,6 +80,12 @@ class History(unittest.TestCase):
         for request in world.since_backup:
             request()
         self.assertTrue(world.differences(), "the restore has lost nothing of the marketplace")
+        offered = dict(world.market.offered)
+        world.sync(is_closed=True)
+        self.assertEqual(dict(world.market.offered), offered, "a closed store's figures were published")
+        reported = {order.reference for order in world.store.orders.list(channel=CHANNEL)}
+        self.assertEqual(reported, {order.number for order in world.market.book.values()})
+        world.store.shop.reopen()
         world.sync_and_check()
 
         self.trade()

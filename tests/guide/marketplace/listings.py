@@ -66,7 +66,7 @@ class Listings(ConnectorCase):
             self.market.clock += OVERLAP_SECONDS + 1
             for is_listed in (True, False):
                 self.sync()
-                self.assertEqual(list(self.requests.values()), ["GET", "GET"])
+                self.assertEqual(list(self.requests.values()), ["GET"] * 3)
                 self.assertEqual(self.market.calls.pop("orders listed") > 0, is_listed)
                 self.assertEqual(self.market.calls, {"orders": 1, "listed_skus": 1})
             self.assertNotIn(last.number, self.path.read_text())

@@ -38,15 +38,15 @@ class OtherChannels:
         units = self.world.rng.randint(1, 2)
         key = next(self.numbers)
 
-        def place() -> bool:
+        def place(*, lost: bool | None = None) -> bool:
             try:
-                self.store.orders.create([{"sku": sku, "quantity": units}], key=key, channel="web")
+                self.store.orders.create([{"sku": sku, "quantity": units}], key=key, channel="web", lost=lost)
             except OutOfStock:
                 return False
             return True
 
         def place_again() -> None:
-            if not place():  # It is paid, so it is a fact by now.
+            if not place(lost=True):  # It is paid, so it is a fact by now.
                 self.store.channels.report("web", key, version=1, lines=[{"sku": sku, "quantity": units}])
                 self.reported_web_orders.add(key)
 

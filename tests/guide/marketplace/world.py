@@ -45,9 +45,9 @@ class World:
     def any_product(self) -> str:
         return self.rng.choice(list(self.skus))
 
-    def sync(self) -> None:
+    def sync(self, *, is_closed: bool = False) -> None:
         problems = connector.sync(self.store, self.market, self.state_file)
-        assert problems == connector.Problems({}, {}, {}), problems
+        assert problems == connector.Problems({}, {}, {}, is_closed), problems
 
     def differences(self) -> dict[str, str]:
         waiting = self.merchant.unsent()
