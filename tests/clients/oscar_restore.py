@@ -4,15 +4,50 @@ from unittest import mock
 
 from django.apps import apps
 from django.conf import settings
+from django.core.exceptions import ImproperlyConfigured
 from django.core.management import CommandError
 
 import cluster
 from catalog_store_oscar.conf import store
-from oscar_checkout import Shop, setUpModule  # noqa: F401
+from oscar_checkout import Order, Shop, setUpModule  # noqa: F401
 from oscar_shop.checkout.views import gateway
 
 
 class Restore(Shop):
+    def setUp(self) -> None:
+        super().setUp()
+        self.addCleanup(cluster.reopen)
+
+    def test_a_closed_store_takes_no_payment_and_drops_no_paid_order(self) -> None:
+        self.sell(3)
+        self.sync()
+        restore = cluster.back_up()
+        lost = self.bought(self.at_preview())
+        paying = self.at_preview()
+        late = self.at_preview()
+        gateway.side_effect = lambda *_: restore()
+        with self.assertLogs(level="ERROR") as logs:
+            paid = self.bought(paying)
+        self.assertIn("store-closed", logs.output[0])
+        self.assertEqual(self.in_store(paid), [], "it waits for the older orders")
+        gateway.reset_mock(side_effect=True)
+        for _ in range(2):
+            self.assertIn("The shop is closed", self.place(late).content.decode())
+            self.sync()
+        gateway.assert_not_called()
+        self.assertEqual(list(Order.objects.filter(lines__product=self.product).order_by("pk")), [lost, paid])
+        self.assert_stock(1, committed=2)
+        cluster.reopen()
+        self.bought(late)
+
+    def test_the_token_is_sent_unencrypted_only_with_allow_http(self) -> None:
+        self.addCleanup(store.cache_clear)
+        store.cache_clear()
+        with mock.patch.dict(settings.CATALOG_STORE, URLS=["http://store.invalid"]):
+            self.assertRaisesRegex(ImproperlyConfigured, "unencrypted", store)
+            settings.CATALOG_STORE["ALLOW_HTTP"] = True
+            store()
+
     def test_the_last_unit_is_not_sold_twice_even_if_sync_store_never_ran(self) -> None:
         apps.get_model("catalog_store_oscar", "FeedPosition").objects.all().delete()
         self.sell(1)
@@ -24,6 +59,7 @@ class Restore(Shop):
         [after] = self.in_store(order)
         for field in ("id", "lines", "customer"):
             self.assertEqual(after[field], before[field])
+        cluster.reopen()
         self.place(late)
         gateway.assert_called_once()
         self.ship(order, 1)
@@ -44,6 +80,7 @@ class Restore(Shop):
         self.assert_stock(1, committed=5)
         buyer = self.at_preview()
         restore()
+        cluster.reopen()  # Too early.
         gateway.reset_mock()
         with self.assertLogs(level="ERROR") as logs:
             self.place(buyer)
@@ -64,8 +101,9 @@ class Restore(Shop):
         self.record(returned, "returned")
         self.record(refunded, "goodwill", amount="2.50")
         restore()
+        with self.assertLogs(level="ERROR"):
+            self.ship(lost, 1)
         self.sync()
-        self.ship(lost, 1)
         self.assert_money(returned, 3598, returned=1799)
         self.assert_money(refunded, 3598, refunded=250)
         self.assert_money(lost, 3598)
@@ -97,6 +135,7 @@ class Restore(Shop):
         self.set_status(order, "Pending")
         restore()
         question = self.question(order)
+        cluster.reopen()
         self.bought(self.at_preview())
         self.answer(order, question, "yes")
         self.assertEqual([sold["state"] for sold in self.in_store(order)], ["cancelled", "placed"])
@@ -114,7 +153,8 @@ class Restore(Shop):
         restore = cluster.back_up()
         order = self.bought(self.at_preview())
         restore()
-        cluster.send("POST", "/v1/orders", {"lines": [{"sku": self.item["sku"], "quantity": 1}], "shipped": True})
+        other = {"lines": [{"sku": self.item["sku"], "quantity": 1}], "shipped": True}
+        cluster.send("POST", "/v1/orders?lost=true", other)
         for _ in range(2):
             with self.assertLogs(level="ERROR"):
                 self.assertRaisesRegex(CommandError, order.number, self.sync)

@@ -12,7 +12,17 @@ from oscar.apps.order.exceptions import UnableToPlaceOrder
 from oscar.apps.payment.exceptions import PaymentError, UnableToTakePayment
 from oscar.core.loading import get_class, get_model
 
-from catalog_store import CustomerNeeded, LimitReached, NoSuchHold, NotPermitted, Refused, StoreError, TokenNeeded
+from catalog_store import (
+    CustomerNeeded,
+    LimitReached,
+    NoSuchHold,
+    NotOwner,
+    NotPermitted,
+    Refused,
+    StoreClosed,
+    StoreError,
+    TokenNeeded,
+)
 
 from . import amounts, sales
 from .conf import Base, setting, store
@@ -32,6 +42,8 @@ def lines_of(basket: Any) -> list[sales.Line]:
 
 def explain(refusal: Refused, basket: Any) -> str:
     """Returns a message that tells the customer why the store refused the basket."""
+    if isinstance(refusal, StoreClosed):
+        return str(_("The shop is closed for the moment. Please try again later."))
     skus = {line.sku for line in refusal.problem.lines or []} or {refusal.problem.sku}
     if refusal.problem.kit is not None:
         # The error names a part of a kit (bundle). Oscar may know only the kit, so look up the kit's SKU.
@@ -69,7 +81,7 @@ class PaymentDetailsMixin(Base):
             try:
                 self.request.session[SESSION_KEY] = str(sales.hold(order_number, lines, total.currency, user).key)
             except StoreError as error:
-                if isinstance(error, Refused) and not isinstance(error, TokenNeeded | NotPermitted):
+                if isinstance(error, Refused) and not isinstance(error, TokenNeeded | NotPermitted | NotOwner):
                     log.info("order %s is refused: %s", order_number, error)
                     raise UnableToTakePayment(explain(error, basket)) from error
                 raise PaymentError(f"the store cannot hold the units: {error}") from error
@@ -97,9 +109,11 @@ class OrderCreatorMixin(Base):
         number = kwargs.pop("order_number", None)
         number = number or get_class("order.utils", "OrderNumberGenerator")().order_number(basket)
         lines = lines_of(basket)
-        purchase = number, lines, total.currency, user
         try:
-            attempt = (_held(*purchase) or sales.hold(*purchase)) if lines else None
+            attempt = _paid_attempt(number, lines, total.currency, user) if lines else None
+        except StoreClosed as error:
+            log.error("order %s cannot be placed yet; place it again when the store has reopened: %s", number, error)
+            raise UnableToPlaceOrder(explain(error, basket)) from error
         except StoreError as error:
             log.error("order %s cannot be placed; refund any payment for it: %s", number, error)
             raise UnableToPlaceOrder(_not_placed()) from error
@@ -126,6 +140,20 @@ def _not_placed() -> str:
     return str(_("Your order could not be placed. If you have paid, please contact customer services."))
 
 
+def _paid_attempt(order_number: object, lines: list[sales.Line], currency: str, user: Any) -> Attempt:
+    """Returns the payment attempt under which the store is to sell an order, and holds its units again if needed."""
+    had_hold = any(one.units for one in Attempt.objects.filter(order_number=str(order_number), is_placed=False))
+    try:
+        return _held(order_number, lines, currency, user) or sales.hold(order_number, lines, currency, user)
+    except StoreClosed:
+        if not had_hold:
+            raise
+    # The customer began to pay before the restore, which has lost the hold. `sync_store` enters the order as lost.
+    sales.abandon(order_number)
+    attempt: Attempt = Attempt.objects.create(order_number=str(order_number), units=dict(sales.units_of(lines)))
+    return attempt
+
+
 def _held(order_number: object, lines: list[sales.Line], currency: str, user: Any) -> Attempt | None:
     """Extends the order's hold and returns its payment attempt, or returns None if no hold has these lines."""
     attempt: Attempt | None = Attempt.objects.filter(order_number=str(order_number), is_placed=False).last()
@@ -137,6 +165,9 @@ def _held(order_number: object, lines: list[sales.Line], currency: str, user: An
         wanted = amounts.exact_lines(lines, amounts.decimals_of(currency))
     except NoSuchHold:
         return None
+    except NotOwner:
+        # The hold may be live. The order stays pending, and `sync_store` names it until the token is corrected.
+        return attempt
     except StoreError:
         # The customer has paid. If the store is unreachable, accept the order as long as the hold cannot have expired.
         if timezone.now() - attempt.created >= timedelta(seconds=seconds):

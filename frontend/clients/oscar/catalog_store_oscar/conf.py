@@ -15,6 +15,7 @@ DEFAULTS: dict[str, Any] = {
     "URLS": None,
     "TOKEN": None,
     "CA": None,
+    "ALLOW_HTTP": False,
     "TIMEOUT": 20,
     "PAGE_TIMEOUT": 3,
     "HOLD_SECONDS": 2100,
@@ -37,4 +38,8 @@ def setting(name: str) -> Any:
 def store(timeout_setting: str = "TIMEOUT") -> Store:
     timeout = setting(timeout_setting)
     limits = {"timeout": timeout, "attempt_timeout": min(timeout / 2, 6)}
-    return Store(setting("URLS"), token=setting("TOKEN"), ca=setting("CA"), **limits)
+    access = {name.lower(): setting(name) for name in ("TOKEN", "CA", "ALLOW_HTTP")}
+    try:
+        return Store(setting("URLS"), **access, **limits)
+    except ValueError as error:
+        raise ImproperlyConfigured(f"CATALOG_STORE, whose keys are these options in capitals: {error}") from error

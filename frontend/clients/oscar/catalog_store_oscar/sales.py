@@ -66,7 +66,8 @@ def _customer(user: Any) -> str | None:
 def hold(order_number: object, lines: list[Line], currency: str, user: Any) -> Attempt:
     """Holds the lines in the store under a new payment attempt, and abandons the order's earlier attempts."""
     abandon(order_number)
-    if feed.is_restored():
+    # A closed store refuses the hold by itself. This check is for one that was reopened without Oscar's lost orders.
+    if feed.is_restored() and not store().shop.get().closed:
         raise StoreError("the store was restored, and may offer sold units until you run manage.py sync_store")
     return _begin(str(order_number), lines, currency, user)
 
@@ -129,15 +130,19 @@ def mark_changed(order_number: object) -> None:
         transaction.on_commit(lambda: sync(order_number), robust=True)
 
 
-def sync(order_number: object) -> str | None:
-    """Sends an order's pending changes to the store. Returns the error message, or None on success."""
+def sync(order_number: object, *, lost: bool | None = None) -> str | None:
+    """Sends an order's pending changes to the store. Returns the error message, or None on success.
+
+    `lost` lets the changes pass while the store is closed. Only the management commands set it, so that no new order
+    takes units before `sync_store` has entered the older, lost ones.
+    """
     with transaction.atomic():
         for attempt in Attempt.objects.select_for_update().filter(order_number=str(order_number), is_pending=True):
             order = get_model("order", "Order").objects.filter(number=attempt.order_number).first()
             try:
                 if order is None:
                     raise LookupError(f"Oscar's order was deleted: cancel {attempt.key} if needed, and delete its row")
-                _send(attempt, order)
+                _send(attempt, order, lost)
             except (StoreError, LookupError) as error:
                 log.error("order %s is not up to date in the store; sync_store tries again: %s", order_number, error)
                 return str(error)
@@ -166,10 +171,10 @@ def has_parcels(attempt: Attempt) -> bool:
     return sold.state != "cancelled" and any(not parcel.cancelled for parcel in sold.shipments or [])
 
 
-def _buy(attempt: Attempt, order: Any) -> types.Order:
+def _buy(attempt: Attempt, order: Any, lost: bool | None) -> types.Order:
     """Buys the hold, or places the order again if a restore has lost it."""
     try:
-        return store().holds.buy(attempt.key)
+        return store().holds.buy(attempt.key, lost=lost)
     except NoSuchHold as absent:
         if absent.released or absent.cancelled:
             raise
@@ -183,10 +188,10 @@ def _buy(attempt: Attempt, order: Any) -> types.Order:
 
     def place(wanted: list[params.NewLine]) -> types.Order:
         try:
-            return store().orders.create(wanted, key=attempt.key, ahead=True, **options)
+            return store().orders.create(wanted, key=attempt.key, ahead=True, lost=lost, **options)
         except NotPermitted:
             # `ahead` skips a limited sale's waiting list, and needs the right `edit`. Other orders work without it.
-            return store().orders.create(wanted, key=attempt.key, **options)
+            return store().orders.create(wanted, key=attempt.key, lost=lost, **options)
 
     try:
         # Use the hold's quantities, because a shop that edits orders sends the edits to the store itself.
@@ -198,7 +203,7 @@ def _buy(attempt: Attempt, order: Any) -> types.Order:
         raise
 
 
-def _send(attempt: Attempt, order: Any) -> None:
+def _send(attempt: Attempt, order: Any, lost: bool | None) -> None:
     """Sends whatever the store's order lacks compared with Oscar's order. Safe to repeat after any failure."""
     key, units = str(attempt.key), Counter[str](attempt.units)
     shipped, is_cancelled = shipped_units(order) & units, order.status in setting("CANCELLED_STATUSES")
@@ -208,14 +213,14 @@ def _send(attempt: Attempt, order: Any) -> None:
     if is_cancelled and not shipped and not has_parcels(attempt):
         questions.cancel(attempt, key)
         return
-    sold = _buy(attempt, order)
+    sold = _buy(attempt, order, lost)
     # Idempotency keys are derived from the order's state, so a duplicate of a request in flight takes effect once.
     unsent = sorted(matching.unsent_parcel(order, sold).items()) if sold.to_ship else []
     for start in range(0, len(unsent), amounts.MAX_LINES):
         parcel = matching.Units(dict(unsent[start : start + amounts.MAX_LINES]))
         # A cancelled shipment has consumed its idempotency key, so the new key includes the cancelled shipment's id.
         undone = [one.id for one in sold.shipments or [] if one.cancelled][-1:]
-        sold = _ship(key, parcel, f"{key}.shipment.{_digest([sold.shipped, undone])}")
+        sold = _ship(key, parcel, f"{key}.shipment.{_digest([sold.shipped, undone])}", lost)
     # For a partly shipped order, send the unshipped rest as a return: a cancellation would take back shipped units too.
     while back := returns.next_return(order, sold):
         # The key includes the request, which can grow while a refusal is remembered. So `if_returned` must keep an
@@ -241,15 +246,15 @@ def _changed(before: types.Order, after: types.Order) -> types.Order:
     return after
 
 
-def _ship(order: str, parcel: matching.Units, key: str) -> types.Order:
+def _ship(order: str, parcel: matching.Units, key: str, lost: bool | None) -> types.Order:
     try:
-        return store().orders.ship(order, lines=_lines(parcel), key=key)
+        return store().orders.ship(order, lines=_lines(parcel), key=key, lost=lost)
     except NotOnShelf:
         # The store repeats a refusal for the same idempotency key. So derive a new key from the missing (owed or
         # promised) quantities, which change with each restock.
         stocks = [store().stock.get(item, read="linearizable") for item in sorted(parcel)]
         missing = [(stock.owed, stock.promised) for stock in stocks]
-        return store().orders.ship(order, lines=_lines(parcel), key=f"{key}.{_digest(missing)}")
+        return store().orders.ship(order, lines=_lines(parcel), key=f"{key}.{_digest(missing)}", lost=lost)
 
 
 def _digest(state: object) -> str:

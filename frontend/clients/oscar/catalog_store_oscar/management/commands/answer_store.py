@@ -22,6 +22,6 @@ class Command(BaseCommand):
             questions.answer(order, question, restock=restock == "yes")
         except LookupError as error:
             raise CommandError(str(error)) from error
-        if why := sales.sync(order):
+        if why := sales.sync(order, lost=True):
             raise CommandError(f"the answer is saved, but order {order} is not up to date yet: {why}")
         self.stdout.write(f"order {order}: up to date")

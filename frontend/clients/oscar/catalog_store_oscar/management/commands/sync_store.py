@@ -45,7 +45,7 @@ class Command(BaseCommand):
         cancelled, failed = set(orders.filter(number__in=pending).values_list("number", flat=True)), []
         # Send cancelled orders first, because other orders may need the units that the cancellations free.
         for number in sorted(pending, key=lambda number: number not in cancelled):
-            why = sales.sync(number)
+            why = sales.sync(number, lost=True)
             failed += [number] if why else []
             self.stdout.write(f"order {number}: {why or 'up to date'}")
         return failed
