@@ -8,10 +8,11 @@ import { Cluster } from "./cluster.js";
 import { byId, clock, setAttr, setText } from "./dom.js";
 import { Health } from "./health.js";
 import { Orders } from "./orders.js";
-import { isExample, onSettings, shopName } from "./settings.js";
+import { isClosed, isExample, onSettings, shopName } from "./settings.js";
 
 const VIEWS = ["shop", "basket", "orders", "admin", "cluster"];
 const TITLES = { shop: "", basket: "Basket · ", orders: "Orders · ", admin: "Admin · ", cluster: "Cluster · " };
+const CLOSED = "The shop is closed for the moment, so nothing can be bought. Your basket is kept.";
 const STATES = { connecting: "Connecting", live: "Live", cut: "Cut off: reconnecting", resting: "Resting" };
 
 /** Shows the state of the stream. A cut shorter than this is not shown. */
@@ -45,7 +46,9 @@ const health = new Health(() => {
 
 /** Shows why nothing can be bought, and how old the data is, if there is any. */
 function drawHalt() {
-  setText(byId("halt"), areaOf(view) !== "shop" || catalogue.items.size > 0 ? health.text : health.halt);
+  const outage = areaOf(view) !== "shop" || catalogue.items.size > 0 ? health.text : health.halt;
+  // The Admin view has a notice of its own, and the Cluster view does not follow the settings.
+  setText(byId("halt"), outage || (isClosed() && areaOf(view) === "shop" ? CLOSED : ""));
 }
 
 const catalogue = new Catalogue();
@@ -140,6 +143,7 @@ function route() {
 }
 
 onSettings(drawName);
+onSettings(drawHalt);
 byId("technical").addEventListener("change", ({ target }) => setAttr(document.body, "data-technical", target.checked));
 addEventListener("hashchange", route);
 addEventListener("keydown", (event) => {

@@ -21,6 +21,11 @@ const DELAYED = {
   release: "The shop does not answer. This page keeps asking.",
 };
 
+const BARRED = {
+  "/problems/store-closed": "The shop was closed, so nothing was done. Try again when it has reopened.",
+  "/problems/not-owner": "Nothing was done: this hold was made with another token. Use that token.",
+};
+
 export class HoldBox {
   #hold;
   /** The hold whose lines are shown. */
@@ -121,6 +126,7 @@ export class HoldBox {
   #noteText() {
     if (this.#hold.isDelayed) return DELAYED[this.#hold.wish];
     if (this.#hold.isPaused) return PAUSED;
+    if (this.#hold.barredBy) return BARRED[this.#hold.barredBy];
     const { secondsLeft } = this.#hold;
     if (secondsLeft === 0) return over();
     return secondsLeft < SOON_S ? `Less than a minute is left.${this.saved.hold.isClaimed ? "" : " You can extend it."}` : "";

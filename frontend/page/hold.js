@@ -5,7 +5,7 @@
 
 import { tryOnce } from "./api.js";
 import { ownOrders } from "./saved.js";
-import { isRecent, Sender, settled } from "./sending.js";
+import { isBarred, isRecent, Sender, settled } from "./sending.js";
 
 export const HOLD_SECONDS = 600;
 /** How long a hold from a waiting list lasts unless it is extended. A hidden tab's timers may run only once a minute. */
@@ -40,6 +40,8 @@ export class Hold {
   #wasUnsent = false;
   /** Whether the store's time stands still, as it does without a leader. The next answer ends that. */
   isPaused = false;
+  /** The problem type with which the store has barred the last click, or empty. */
+  barredBy = "";
 
   /** `onChange()` is called when something must be drawn, `onEnd(end)` when the hold has ended otherwise than by time. */
   constructor(saved, onChange, onEnd) {
@@ -69,6 +71,7 @@ export class Hold {
   want(wish) {
     if (!this.saved.hold) return;
     this.#sender.isMine = true;
+    this.barredBy = "";
     if (wish !== this.wish) this.#sender.isDelayed = false;
     this.#change({ wish, at: Date.now(), problem: null, isUnsent: this.wish === null });
     this.update();
@@ -91,6 +94,7 @@ export class Hold {
   /** Reacts to the saved state, which any tab may have changed. */
   update() {
     const { hold, end } = this.saved;
+    if (hold?.id !== this.#known) this.barredBy = "";
     if (hold) {
       this.#known = hold.id;
       this.#sender.run().catch(reportError);
@@ -147,6 +151,7 @@ export class Hold {
     // The hold has ended, or the customer wants something else now.
     if (hold?.id !== id || hold.wish !== wish || this.saved.order?.replaces) return true;
     const { status, data, source } = answer;
+    if (isBarred(data)) return this.#barred(hold, { ...data, status });
     if (wish === "release") return this.#released(hold, data?.type === "/problems/already-bought");
     if (wish === "buy" && status < 300) return this.#end({ key: id, order: data, source });
     if (status < 300) {
@@ -163,6 +168,18 @@ export class Hold {
     } else {
       this.#change({ wish: "release", problem: { ...data, status } });
     }
+    this.onChange();
+    return true;
+  }
+
+  /** The hold may still be bought, later or with another token, so only the customer gives it up. */
+  #barred(hold, problem) {
+    if (hold.wish === "release") return this.#released({ ...hold, problem }, false);
+    if (hold.wish === "buy" && !this.#wasUnsent) return false;
+    if (hold.wish) this.barredBy = problem.type;
+    this.#isUnsure = false;
+    // The store will not say when another token's hold has ended.
+    this.#change({ wish: null, isOver: this.secondsLeft === 0 });
     this.onChange();
     return true;
   }

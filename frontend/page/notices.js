@@ -93,6 +93,10 @@ export class Notices {
       case "/problems/cancellation-unclear":
       case "/problems/counted-since":
         return [h("p", {}, "The order had been placed already, and stands. To take it back, please contact the shop.")];
+      case "/problems/store-closed":
+        return [say("the shop is closed for the moment. Try again later")];
+      case "/problems/not-owner":
+        return [h("p", {}, "That order or hold was made with another token, so it stays as it is, and may have been bought. Ask the shop before you order again.")];
       case "/problems/upgrade-required":
         return [say("the shop is being upgraded. Try again later")];
       case "/problems/request-blocked":

@@ -10,13 +10,15 @@ import { onSettings } from "./settings.js";
 import { onToken, tokenForClick } from "./token.js";
 
 const PAGE = 10;
+/** @type {Record<number, string>} What stands in for an order that the store does not show, by the status. */
+const ABSENT = { 403: "This order was placed with another token.", 404: "The shop has no record of this order." };
 /** The longest delay before a return or cancellation made elsewhere is shown. */
 const REFRESH_MS = 5000;
 
 export class Orders {
   /**
-   * The displayed orders by id. `row` is absent for an order that the store does not have.
-   * @type {Map<string, {element: Element, row?: OrderRow}>}
+   * The displayed orders by id. `row` is absent for an order that the store does not show.
+   * @type {Map<string, {element: Element, status: number, row?: OrderRow}>}
    */
   #entries = new Map();
   #limit = PAGE;
@@ -101,18 +103,18 @@ export class Orders {
    */
   async #read(id) {
     const answer = await settled(tryOnce(`/v1/orders/${id}?read=linearizable`));
-    if (answer?.status !== 200 && answer?.status !== 404) return false;
+    const status = answer?.status;
+    if (status !== 200 && !ABSENT[status]) return false;
     const known = this.#entries.get(id);
-    const exists = answer.status === 200;
-    if (known && exists === Boolean(known.row)) {
+    if (known && known.status === status) {
       known.row?.update(answer.data, answer.revision);
       return true;
     }
     known?.element.remove();
-    const row = exists ? new OrderRow(answer.data, answer.revision) : undefined;
+    const row = status === 200 ? new OrderRow(answer.data, answer.revision) : undefined;
     // Show the id of a missing order: after the store is restored from a backup, it is the customer's only proof.
-    const element = row?.element ?? h("li", { class: "order" }, "The shop has no record of this order.", orderId(id));
-    this.#entries.set(id, { element, row });
+    const element = row?.element ?? h("li", { class: "order" }, ABSENT[status], orderId(id));
+    this.#entries.set(id, { element, status, row });
     return true;
   }
 

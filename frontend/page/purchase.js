@@ -3,7 +3,7 @@
 import { newKey, tryOnce } from "./api.js";
 import { CLAIM_SECONDS, heldState, HOLD_SECONDS } from "./hold.js";
 import { ownOrders } from "./saved.js";
-import { isRecent, Sender, settled } from "./sending.js";
+import { isBarred, isRecent, Sender, settled } from "./sending.js";
 
 export class Purchase {
   #sender;
@@ -168,6 +168,7 @@ export class Purchase {
     if (!answer) return false;
     const { status, data, source } = answer;
     if (status < 300) return this.#end(isHold ? { key, hold: data } : { key, order: data, source });
+    if (isBarred(data) && !this.#attempted.isUnsent) return false;
     // Another request has used the key. The first one was either placed, so that it can be found, or refused.
     if (data?.type === "/problems/key-reused") return this.#lookUp(key, true);
     return this.#end({ key, isHold, problem: { ...data, status }, isChange: Boolean(replaces) });

@@ -20,6 +20,12 @@ const BY_ITSELF_MS = 600_000;
 /** Whether a click is so recent that its request may be sent without asking. The clock may have been set back. */
 export const isRecent = (at) => Math.abs(Date.now() - at) < BY_ITSELF_MS;
 
+/**
+ * Whether an answer refuses this attempt because the store is closed, or because another token made the order or hold.
+ * Like a refusal for want of rights, that says nothing of earlier attempts.
+ */
+export const isBarred = (data) => ["/problems/store-closed", "/problems/not-owner"].includes(data?.type);
+
 /** The answer if it is final, or else `null`. Passes `TokenNeeded` on. */
 export async function settled(asking) {
   try {
@@ -27,6 +33,7 @@ export async function settled(asking) {
     const { status, data } = answer;
     // This refusal is remembered under its key, unlike those of a busy server.
     if (["/problems/too-many-holds", "/problems/too-many-places"].includes(data?.type)) return answer;
+    if (isBarred(data)) return answer;
     return status >= 500 || status === 429 || status === 408 ? null : answer;
   } catch (error) {
     if (error instanceof TokenNeeded) throw error;

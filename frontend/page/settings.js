@@ -39,8 +39,8 @@ function update(change) {
 // Start with the stored settings, because a saved hold is drawn before the first response and must not show 12.50 as
 // 1,250.
 try {
-  // Do not reuse the stored picture origins, which the store may no longer allow.
-  update({ ...JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "{}"), image_origins: undefined });
+  // Do not reuse the stored picture origins, which the store may no longer allow, nor the closed state.
+  update({ ...JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "{}"), image_origins: undefined, closed: undefined });
 } catch {
   // Without stored settings, wait for the first response.
 }
@@ -50,8 +50,8 @@ export async function loadSettings() {
   const answer = await ask("/v1/shop").catch(() => null);
   if (!answer) throw new Error("the shop cannot be reached");
   if (answer.status !== 200) throw new Error("the shop cannot answer at the moment");
-  const { name, currency, decimals, former_currencies, shipments, low_stock, image_origins } = answer.data;
-  update({ name, currency, decimals, former_currencies, shipments, low_stock, image_origins });
+  const { name, currency, decimals, former_currencies, shipments, low_stock, image_origins, closed } = answer.data;
+  update({ name, currency, decimals, former_currencies, shipments, low_stock, image_origins, closed });
 }
 
 /** Reads the settings soon, and retries until that succeeds. */
@@ -80,6 +80,9 @@ export function onSettings(listener) {
 
 /** @returns {boolean} whether this is the example book shop, with no name or currency set */
 export const isExample = () => Boolean(settings.hasExamples) && !settings.name && !settings.currency;
+
+/** @returns {boolean} whether the store is closed after a restore */
+export const isClosed = () => Boolean(settings.closed);
 
 /** @returns {boolean} whether sold units stay on the shelf until they are shipped */
 export const hasShipments = () => Boolean(settings.shipments);

@@ -92,6 +92,7 @@ function submit(event) {
   const typed = form.input.value.trim().replace(/^(bearer\s+|(export\s+)?\w+=)/i, "");
   // Other characters cannot stand in a header.
   if (!/^[!-~]+$/.test(typed)) return setText(form.why, "That is no token: it has only letters and digits.");
+  if (form.consent && !form.consent.checked) return setText(form.why, "The token was not sent. Open this page with https://, or allow sending it unencrypted.");
   keep(typed);
   form.input.value = "";
   setText(form.why, "");
@@ -113,11 +114,14 @@ function build() {
   const onclose = () => dialog.open || answerClicks(false);
   const [need, reminder, why] = [h("span"), h("span"), h("p", { role: "alert" })];
   const input = h("input", { type: "password", autocomplete: "off", required: true });
+  // Browsers count HTTPS and this machine's addresses as secure.
+  const consent = !isSecureContext && h("input", { type: "checkbox" });
   const dialog = h("dialog", { id: "token", class: "book-dialog token", "aria-labelledby": "token-title", oncancel: decline, onclose },
     h("h2", { id: "token-title" }, "Your token"),
     h("form", { onsubmit: submit },
       h("p", {}, need, "Whoever runs the shop can give you one. It is kept until you close this tab."),
       h("label", {}, "Token", input),
+      consent && h("label", { class: "switch" }, consent, "Send it unencrypted. This page does not use https://, so anybody on the network can read the token."),
       why,
       h("div", { class: "actions" },
         h("button", { type: "submit", class: "primary" }, "Go on"),
@@ -126,5 +130,5 @@ function build() {
     h("button", { type: "button", onclick: () => dialog.showModal() }, "Enter a token"));
   document.querySelector("main").prepend(notice);
   document.body.append(dialog);
-  return { dialog, notice, need, reminder, why, input };
+  return { dialog, notice, need, reminder, why, input, consent };
 }

@@ -18,6 +18,7 @@ mod packing;
 mod product_form;
 mod products;
 mod questions;
+mod reopening;
 mod reports;
 mod retention;
 mod scan;

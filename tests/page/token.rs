@@ -7,9 +7,9 @@ use tests::{Options, TestCluster};
 
 use crate::{
     browser::{Browser, browser},
-    holds::{HOLD, PAY},
+    holds::{HOLD, PAY, hold},
     rules,
-    shop::{BUY, open, orders},
+    shop::{BUY, open, orders, stock},
 };
 
 const ASKS: &str = "document.querySelector('#token')?.open";
@@ -62,6 +62,56 @@ async fn a_token_is_asked_for_once_in_each_tab() {
     browser.until_text(BUY, "Buy 1 book").await;
     browser.click(BUY).await;
     browser.until_text(".row[data-number='1']", "97 in stock").await;
+    assert_eq!(browser.text("#errors").await, "");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_token_is_sent_unencrypted_only_with_consent() {
+    let Some(browser) = browser("a_token_is_sent_unencrypted_only_with_consent").await else { return };
+    let cluster = TestCluster::start("page-cleartext", Options::single().secure()).await;
+    // As if the page had come from another machine over plain HTTP.
+    browser.before_each_page("Object.defineProperty(window, 'isSecureContext', { value: false })").await;
+    open(&browser, &cluster).await;
+    buy(&browser).await;
+    browser.until(ASKS).await;
+    browser.type_into("#token [type=password]", cluster.token.as_ref().unwrap()).await;
+    browser.click("#token button.primary").await;
+    browser.until_text("#token[open]", "The token was not sent").await;
+    rules::are_kept(&browser, "the question for a token over plain HTTP").await;
+    browser.picture("token-cleartext-light-desktop.png", false).await;
+    assert_eq!(browser.value("sessionStorage.length").await, 0);
+    browser.click("#token [type=checkbox]").await;
+    browser.click("#token button.primary").await;
+    browser.until_text("#bought", "Bought 1 book").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn another_token_neither_loses_nor_takes_an_order_or_a_hold() {
+    let Some(browser) = browser("another_token_neither_loses_nor_takes_an_order_or_a_hold").await else { return };
+    let (cluster, [first, second]) = TestCluster::start_after("page-owner", Options::single().secure(), |cluster| {
+        let file = &cluster.cluster.layout.roles.as_ref().unwrap().tokens;
+        ["first", "second"].map(|name| token_file::add(file, name, &[Right::Browse, Right::Buy], None, None).unwrap())
+    })
+    .await;
+    let open_with = async |token: &str| {
+        browser.script(&format!("sessionStorage.token = {token:?}")).await;
+        open(&browser, &cluster).await;
+    };
+    open(&browser, &cluster).await;
+    open_with(&first).await;
+    buy(&browser).await;
+    browser.until_text("#bought", "Bought 1 book").await;
+    hold(&browser, &[1]).await;
+
+    open_with(&second).await;
+    browser.until_text("#orders-body", "This order was placed with another token").await;
+    browser.click(PAY).await;
+    browser.until_text("#held", "this hold was made with another token").await;
+    assert_eq!(stock(&cluster, 1).await, (json!(98), json!(1)));
+
+    open_with(&first).await;
+    browser.click(PAY).await;
+    browser.until_text("#bought", "Bought 1 book").await;
     assert_eq!(browser.text("#errors").await, "");
 }
 

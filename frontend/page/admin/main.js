@@ -17,6 +17,7 @@ import { orderPage } from "./order.js";
 import { ordersPage } from "./orders.js";
 import { overviewPage } from "./overview.js";
 import { isPacker, packingPage, toShipPage } from "./packing/to-ship.js";
+import { closedNotice, drawClosedNotice } from "./reopening.js";
 import { reportsPage } from "./reports/page.js";
 import { Problem } from "./requests.js";
 import { guardScans } from "./scan/guard.js";
@@ -89,10 +90,11 @@ export class Admin {
     this.onState = onState;
     this.onTitle = onTitle;
     root.className = "admin";
-    root.append(this.#sidebar, h("div", {}, unconfirmedNotices, warningNotices, this.#content), toasts);
+    root.append(this.#sidebar, h("div", {}, closedNotice, unconfirmedNotices, warningNotices, this.#content), toasts);
     onToken(() => this.#restart());
     onSettings(() => {
       refreshPanels();
+      drawClosedNotice();
       if (this.#hasAccess) this.#drawSidebar();
     });
     guardScans();
@@ -152,6 +154,7 @@ export class Admin {
     }
     if (signal.aborted) return;
     this.#hasAccess = true;
+    drawClosedNotice();
     this.onState("live");
     this.#route();
   }

@@ -20,6 +20,8 @@ const MESSAGES = {
   "upgrade-required": () => "This needs a finished upgrade. Ask whoever runs the store to run “catalogctl upgrade finish”.",
   "index-not-ready": ({ percent }) => `The store is indexing earlier orders: ${percent ?? 0}% done. This will appear when it has finished.`,
   "request-blocked": () => "This request is blocked, because it triggers a bug in the store. Ask whoever runs the store to lift the block.",
+  "store-closed": () => "The store is closed after a restore, and takes this only once it is reopened.",
+  "not-owner": () => "Another token made this order or hold. Sign in with that one, or with one that has the right “read”.",
   "token-needed": () => "Sign in to do this.",
   "not-permitted": ({ right }) => `Your token lacks the right “${right}”. Sign in with another one.`,
   "sku-taken": ({ item_number }) => `Item #${item_number} already has this SKU. Choose another, or remove it there first.`,
@@ -42,7 +44,7 @@ export class Problem extends Error {
     /** @type {Record<string, any> | undefined} The body of a refused write, with the user's answers. */
     this.sent = undefined;
     this.code = String(this.facts.type ?? "").replace("/problems/", "");
-    this.isTransient = [0, 408, 429].includes(this.status) || this.status >= 500;
+    this.isTransient = [0, 408, 429].includes(this.status) || (this.status >= 500 && this.code !== "store-closed");
     this.message = MESSAGES[this.code]?.(this.facts) ?? this.#describe();
   }
 

@@ -42,7 +42,7 @@ const STORAGE_KEY = "admin-writes";
 export const RETRY_WITHIN_MS = 23 * 3_600_000;
 const RETRIES = 3;
 /** Error codes that do not reveal whether an earlier attempt of the same write took effect. */
-const NOT_FINAL = ["token-needed", "not-permitted", "upgrade-required", "request-blocked"];
+const NOT_FINAL = ["token-needed", "not-permitted", "not-owner", "store-closed", "upgrade-required", "request-blocked"];
 
 /** @type {Pending[]} */
 let pending = [];

@@ -34,6 +34,7 @@ async fn screens_that_were_open_during_a_restore_change_nothing_else() {
     admin.fill("cost", "40").await;
 
     admin.cluster.replace_with(&backup).await.unwrap();
+    admin.patch("/v1/shop", json!({"closed": false})).await;
     assert_eq!(admin.post("/v1/items", item("Spoon", "SPOON")).await["item_number"], 2);
     let other = admin.create("/v1/orders", basket("bob", 1, 1)).await;
     admin.is_refused("Title is now “Spoon”.").await;

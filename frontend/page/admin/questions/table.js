@@ -107,6 +107,17 @@ export const QUESTIONS = {
     };
   },
 
+  "store-closed": async (_, { path }) => {
+    const what = path.endsWith("/shipments") ? "shipment" : "order";
+    return {
+      title: `Was this ${what} lost in the restore?`,
+      text: `The store is closed after a restore, and takes only what had happened before it. A new ${what} must wait `
+        + "until the store is reopened, because its units may have left already.",
+      choices: [[`Yes: enter the lost ${what} again`, true]],
+      apply: () => ({ path: `${path}?lost=true` }),
+    };
+  },
+
   "count-needed": trackingQuestion,
 
   "withdrawn-committed": async ({ sku, committed }, request) => {
