@@ -10,8 +10,8 @@ from urllib.request import ProxyHandler, Request, build_opener
 store, db = sys.argv[1], sqlite3.connect(sys.argv[2])
 token = os.environ.get("CATALOG_STORE_TOKEN")
 is_private = store.startswith("https://") or urlsplit(store).hostname in ("localhost", "127.0.0.1", "::1")
-if token and not is_private and os.environ.get("CATALOG_STORE_ALLOW_HTTP") != "1":
-    sys.exit("the token would be sent unencrypted: use https://, or set CATALOG_STORE_ALLOW_HTTP=1")
+if token and not is_private and os.environ.get("CATALOG_STORE_ALLOW_HTTP") != "yes":
+    sys.exit("the token would be sent unencrypted: use https://, or set CATALOG_STORE_ALLOW_HTTP=yes")
 opener = build_opener(ProxyHandler(None if store.startswith("https://") else {}))  # A proxy could read plain HTTP.
 db.execute("CREATE TABLE IF NOT EXISTS movements (cursor, time, kind, item, change)")
 db.execute("CREATE TABLE IF NOT EXISTS position AS SELECT NULL AS cursor")

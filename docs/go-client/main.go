@@ -36,8 +36,8 @@ func main() {
 	// A redirect could lead the token to plain HTTP.
 	config.HTTPClient = &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	if token := os.Getenv("CATALOG_STORE_TOKEN"); token != "" {
-		if !isPrivate(os.Getenv("STORE")) && os.Getenv("CATALOG_STORE_ALLOW_HTTP") != "1" {
-			log.Fatal("the token would be sent unencrypted: use https://, or set CATALOG_STORE_ALLOW_HTTP=1")
+		if !isPrivate(os.Getenv("STORE")) && os.Getenv("CATALOG_STORE_ALLOW_HTTP") != "yes" {
+			log.Fatal("the token would be sent unencrypted: use https://, or set CATALOG_STORE_ALLOW_HTTP=yes")
 		}
 		config.AddDefaultHeader("Authorization", "Bearer "+token)
 	}

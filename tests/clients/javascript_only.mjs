@@ -70,6 +70,19 @@ equal((await thrown(failing([reset], 0.01).items.get(7))).cause, reset);
 equal((await thrown(failing([reset], 0.01).orders.cancel("reset"))).cause, reset);
 equal(await errorOf(store.channels.get("etsy", 2 ** 53)), "TypeError");
 
+// Node.js sends plain HTTP to the environment's proxy only if it is told to. Creating a client sends nothing.
+const environment = process.env;
+/** @param {Record<string, string>} variables */
+async function createWith(variables) {
+  process.env = { HTTP_PROXY: url, ...variables };
+  return new Store(url, { token: "secret" });
+}
+equal(await errorOf(createWith({})), "no error");
+equal(await errorOf(createWith({ NODE_USE_ENV_PROXY: "1" })), "TypeError");
+equal(await errorOf(createWith({ NODE_OPTIONS: "--use-env-proxy" })), "TypeError");
+equal(await errorOf(createWith({ NODE_USE_ENV_PROXY: "1", NO_PROXY: "localhost, 127.0.0.1" })), "no error");
+process.env = environment;
+
 // The policy of hedges, on the test's clock.
 const waiting = { index: 0, began: 0, halfway: 10 };
 /**

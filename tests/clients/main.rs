@@ -159,6 +159,8 @@ async fn scenarios(library: &str) {
     let Some(path) = python_path(&["python-clients"]) else { return };
     // These need a store of their own, because they change its currency.
     passes(unittest(&path).arg("scenarios_questions").env("LIBRARY", library)).await;
+    // These turn shipments on.
+    passes(unittest(&path).arg("scenarios_access").env("LIBRARY", library)).await;
     passes(unittest(&path).args(SCENARIOS).env("LIBRARY", library)).await;
 }
 

@@ -40,6 +40,7 @@ class Pages(unittest.TestCase):
         cluster.new_item()
         cursor = update_copy(session.globs["cursor"])
         restore()
+        cluster.reopen()
         update_copy(cursor)
         for item in session.globs["copy"].values():
             del item["sellable"]  # A plain list lacks it.

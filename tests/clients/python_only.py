@@ -4,6 +4,7 @@ import asyncio
 import json
 import logging
 import multiprocessing
+import os
 import pickle
 import socket
 import ssl
@@ -22,6 +23,7 @@ import httpx
 import cluster
 from catalog_store import AsyncStore, OutcomeUnknown, OutOfStock, Store, sign_webhook, types, verify_webhook
 from catalog_store._retries import Attempts, FrontEnds
+from proxy import Proxies
 from scenario import new_key
 
 
@@ -45,6 +47,20 @@ class Python(unittest.TestCase):
         with warnings.catch_warnings():
             warnings.simplefilter("error", RuntimeWarning)
             self.assertIsNone(self.store.stock.get(self.sku).sellable)
+
+    def test_the_proxy_of_the_environment_gets_no_token(self) -> None:
+        proxies = Proxies()
+        self.addCleanup(proxies.close)
+        front_end, proxy = proxies.urls
+        with mock.patch.dict(os.environ, {"http_proxy": proxy}, clear=True):
+            with Store(front_end, token=cluster.TOKEN, timeout=cluster.TIMEOUT) as store:
+                store.shop.get()
+            self.assertEqual({sent.front_end for sent in proxies.seen}, {0})
+            with httpx.Client() as own:
+                self.assertRaisesRegex(ValueError, "proxy", Store, front_end, token="secret", http_client=own)
+                Store(front_end, token="secret", http_client=own, allow_http=True)
+                os.environ["no_proxy"] = "127.0.0.1"
+                Store(front_end, token="secret", http_client=own)
 
     def test_members_are_attributes(self) -> None:
         order = self.store.orders.create([{"sku": self.sku, "quantity": 1}], key=new_key())

@@ -73,8 +73,11 @@ class Servers(Ordering):
         error = self.order_fails("OutcomeUnknown")
         self.assertEqual(error["key"], self.key)
         self.assertNotIn(token, printed + error["message"] + self.order_fails("TokenNeeded")["message"])
+        # The key belongs to the revoked token, so another one can only look the order up.
         self.connect()
-        self.assert_one_order(self.order())
+        self.order_fails("NotOwner")
+        order = self.call("orders.get", self.key, read="linearizable")
+        self.assertEqual([placed["id"] for placed in cluster.orders(self.item)], [order["id"]])
 
     def test_a_client_reads_its_own_writes_at_another_front_end(self) -> None:
         changed = self.call("items.update", self.item["item_number"], cost=70)
