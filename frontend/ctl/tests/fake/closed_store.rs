@@ -8,8 +8,6 @@ use crate::{
     run,
 };
 
-const CLOSED: Reply = Reply::Answer(200, r#"{"closed": true, "revision": 10}"#);
-
 #[test]
 fn a_closed_store_is_asked_once() {
     let store = FakeStore::open(1);
@@ -42,15 +40,12 @@ fn reopening_shows_the_checklist_and_needs_consent() {
         || store.state().received.iter().filter(|request| request.body == json!({"closed": false})).count();
     let command = format!("{} reopen", env!("CARGO_BIN_EXE_catalogctl"));
     run(store, "reopen").expect(0).prints("open already");
-    store.reply_with([CLOSED]);
+    store.state().says_closed = true;
     run(store, "reopen").expect(1).says("Enter the lost orders").says("add --yes");
-    store.reply_with([CLOSED]);
     desk.terminal(&command, &["n"]).expect(1).prints("Enter the lost orders");
     assert_eq!(reopenings(), 0);
 
-    store.reply_with([CLOSED]);
     desk.terminal(&command, &["y"]).expect(0).prints("takes orders again");
-    store.reply_with([CLOSED]);
     run(store, "reopen --yes").expect(0).says("Enter the lost orders").prints("takes orders again");
     assert_eq!(reopenings(), 2);
 }

@@ -62,6 +62,8 @@ pub struct StoreState {
     pub time_ms: u64,
     /// Whether each request's deadline is over when it arrives.
     pub is_out_of_time: bool,
+    /// Whether reads of the shop's settings say that the store is closed.
+    pub says_closed: bool,
     store: MemoryStore,
     /// Mixed into the ids of commands. After it changes, the catalogue recognizes no earlier key.
     key_epoch: u128,
@@ -222,7 +224,7 @@ impl StoreState {
     fn receive(&mut self, request: Received) -> Reply {
         // Many commands read the currency besides the request that a test is about.
         if request.path == "/v1/shop" && request.key.is_none() {
-            return Reply::Serve;
+            return if self.says_closed { Reply::Answer(200, r#"{"closed": true}"#) } else { Reply::Serve };
         }
         if matches!(self.replies.front(), Some(Reply::ServeReads)) {
             let next = if request.key.is_some() {
