@@ -2,7 +2,7 @@
 //! can continue or undo it. Tabs need no lock: each row has one idempotency key for applying and one for undoing, so
 //! all tabs get the same response. Each write states the value that it replaces, so even a late write cannot overwrite
 //! another change. A job is valid only until the store is restored or replaced. After that, finished rows may be lost,
-//! item numbers may refer to other items, and activating an item may resume a sale that the restore paused.
+//! and item numbers may refer to other items.
 
 import { newKey } from "../api.js";
 import { RETRIES } from "./job.js";
