@@ -14,7 +14,7 @@ const PRODUCTION: Group = Group {
     title: "Set up, change and restore a production store",
     examples: &[
         ("init 10.1.0.11 10.1.0.12 10.1.0.13 --currency EUR --archive s3://shop-backups/shop", "Three machines"),
-        ("init 10.1.0.21 --out staging", "A staging store on one machine, in the folder staging"),
+        ("init 10.1.0.21 --no-archive --out staging", "A staging store on one machine, in the folder staging"),
         ("apply --dry-run", "Check all machines, and show what would change"),
         ("apply", "Install a changed setting, token or certificate"),
         ("apply --package catalog-store_1.5.0-1_amd64.deb", "Install the store, or upgrade one machine at a time"),

@@ -34,11 +34,9 @@ use cluster_config::{
 };
 
 use crate::run_files;
+pub use crate::run_files::ARCHIVER;
 
 pub const BINARIES: [&str; 3] = ["catalog-raft", "order", "frontend"];
-/// The node name of the archiver, `catalogctl archive run`. It is started and stopped like a server, but has no port
-/// and is not listed by [`Cluster::nodes`].
-pub const ARCHIVER: &str = "archiver";
 /// Pause between two checks of a process, a lock or a port.
 const POLL: Duration = Duration::from_millis(5);
 /// How long to wait for another program that is starting the same node.

@@ -5,8 +5,9 @@ use std::{fs, io, path::Path};
 use anyhow::Context;
 use cluster_config::{file::unless_missing, folder};
 
-use crate::launch::ARCHIVER;
-
+/// The node name of the archiver, `catalogctl archive run`. It is started and stopped like a server, but has no port
+/// and is not among the layout's nodes.
+pub const ARCHIVER: &str = "archiver";
 /// The note that the replicas write once they have a store. While it exists, they found no other one.
 pub const FOUNDED: &str = "founded";
 /// The extensions of a server's files, as in `catalog-1.log`. A rotated log has a number after the extension.

@@ -27,7 +27,7 @@ fn apply_refuses_a_store_below_the_previous_level_before_it_uploads_or_checks() 
         let output = command.env("PATH", format!("{}:/usr/bin:/bin", folder.path().display())).output().unwrap();
         (output.status.success(), String::from_utf8(output.stderr).unwrap())
     };
-    assert!(run("init a b c", "").0);
+    assert!(run("init a b c --no-archive", "").0);
 
     for line in ["apply", "apply --dry-run", "apply --package new.deb"] {
         let (has_succeeded, why) = run(line, r#"{"level": 10}"#);
