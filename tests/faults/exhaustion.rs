@@ -21,6 +21,8 @@ use tokio::{
     time::sleep,
 };
 
+const INDIRECT: &str = "no response from catalog-1, catalog-2, catalog-3 here";
+
 /// Runs `status` of catalogctl or cluster-config. Returns whether it succeeded, and all that it printed.
 async fn status(cluster: &TestCluster, program: &str) -> (bool, String) {
     let mut command = Command::new(binaries().unwrap().join(program));
@@ -89,9 +91,11 @@ async fn if_no_replica_has_descriptors_the_leader_stays_and_sells() {
         cluster.wait_for_log(&node, &format!("{node} is sick: it has run out of file descriptors")).await;
     }
     shop.order_with_retries("meanwhile", 1).await;
-    let (_, said) = status(&cluster, "catalogctl").await;
-    assert!(said.contains("no response from catalog-1, catalog-2, catalog-3 here"), "{said}");
-    both_tools_say(&cluster, "catalog-1").await;
+    both_tools_say(&cluster, INDIRECT).await;
+    // As for installed servers, whose processes the command does not know.
+    let elsewhere = cluster.data("elsewhere").display().to_string();
+    let (_, said) = cluster.runs("cluster-config", &["--run-dir", &elsewhere, "status"]).await;
+    assert!(said.contains(INDIRECT) && !said.contains("down"), "{said}");
     drop(limits);
     cluster.wait_equal_hashes().await;
 }

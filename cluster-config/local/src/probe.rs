@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use cluster_config::hint::{NODE, TOOL};
+use cluster_config::{
+    Layout,
+    hint::{NODE, TOOL},
+};
 use futures::future::join_all;
 use local_cluster::launch::{Cluster, State};
 use server_kit::outage::{
@@ -40,15 +43,11 @@ impl Survey {
     pub async fn of(cluster: &Cluster) -> Self {
         let layout = &cluster.layout;
         let nodes = cluster.nodes();
-        let replicas = layout.catalogs.iter().filter(|node| cluster.may_answer(&node.name));
-        let statuses = replicas
-            .map(async |node| Some((node.name.clone(), server_kit::probe::patient_status(layout, &node.name).await?)));
         let (replies, statuses, mut views) = tokio::join!(
             join_all(nodes.iter().map(|node| readiness(cluster, node))),
-            join_all(statuses),
+            patient_statuses(layout, |node| cluster.may_answer(node)),
             server_kit::probe::views(layout, |node| cluster.may_answer(node)),
         );
-        let statuses = BTreeMap::from_iter(statuses.into_iter().flatten());
         let sightings = nodes.into_iter().zip(replies).map(|(node, reply)| Sighting {
             address: cluster.address(&node).unwrap_or_default().to_owned(),
             // No firewall is in the way of a local process, so a failed connection outweighs a front end's report.
@@ -60,9 +59,17 @@ impl Survey {
         });
         Self { sightings: sightings.collect(), statuses }
     }
+}
 
-    /// Whether the store is closed after a restore.
-    pub fn is_closed(&self) -> bool {
-        outage::is_closed(self.statuses.values().map(|status| (status.applied, &status.findings[..])))
-    }
+/// The status of each replica for which `may_answer` is true, even if it responds late.
+pub async fn patient_statuses(layout: &Layout, may_answer: impl Fn(&str) -> bool) -> BTreeMap<String, Status> {
+    let replicas = layout.catalogs.iter().filter(|node| may_answer(&node.name));
+    let asked = replicas
+        .map(async |node| Some((node.name.clone(), server_kit::probe::patient_status(layout, &node.name).await?)));
+    join_all(asked).await.into_iter().flatten().collect()
+}
+
+/// Whether the replicas with these `statuses` are closed after a restore.
+pub fn is_closed(statuses: &BTreeMap<String, Status>) -> bool {
+    outage::is_closed(statuses.values().map(|status| (status.applied, &status.findings[..])))
 }

@@ -75,7 +75,7 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
         for warning in server_kit::security::inspect::warnings(&cluster.layout).await {
             say!("{warning}");
         }
-        if let Some(why) = outage::explain(sightings, survey.is_closed(), cluster.is_installed) {
+        if let Some(why) = outage::explain(sightings, probe::is_closed(statuses), cluster.is_installed) {
             say!("{why}");
         }
         if states.iter().any(|node| node.is_supervised) && !supervisor::is_running(&cluster.run_dir) {
@@ -89,7 +89,7 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
 
 /// Prints how to reopen the store if it is closed, for a command that has just found or made it serving.
 pub async fn print_if_closed(cluster: &Cluster) {
-    if Survey::of(cluster).await.is_closed() {
+    if probe::is_closed(&probe::patient_statuses(&cluster.layout, |_| true).await) {
         say!("the store is closed after a restore, and takes no new orders: {REOPEN}");
     }
 }
