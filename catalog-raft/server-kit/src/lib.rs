@@ -18,6 +18,7 @@ pub mod outage;
 pub mod output;
 pub mod port;
 pub mod priority;
+mod private_files;
 pub mod probe;
 mod resources;
 pub mod security;

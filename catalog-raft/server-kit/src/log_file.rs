@@ -17,14 +17,13 @@ const FILES_KEPT: u32 = 4;
 pub(crate) struct LogFile {
     path: PathBuf,
     max_bytes: u64,
-    mode: u32,
     /// The open file. It stays open so that a server that has run out of file descriptors can still log.
     open: Option<(File, Metadata)>,
 }
 
 impl LogFile {
-    pub fn new(path: PathBuf, max_bytes: u64, mode: u32) -> Self {
-        Self { path, max_bytes, mode, open: None }
+    pub fn new(path: PathBuf, max_bytes: u64) -> Self {
+        Self { path, max_bytes, open: None }
     }
 
     /// Returns the file that is now at `path`, with its metadata. Reopens the path if the file was moved or deleted.
@@ -33,7 +32,7 @@ impl LogFile {
         let open = match open.filter(|((_, old), now)| (old.dev(), old.ino()) == (now.dev(), now.ino())) {
             Some(((file, _), now)) => (file, now),
             None => {
-                let file = File::options().create(true).append(true).mode(self.mode).open(&self.path)?;
+                let file = File::options().create(true).append(true).mode(0o600).open(&self.path)?;
                 file.metadata().map(|now| (file, now))?
             }
         };
@@ -88,7 +87,7 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             let paths = ["", ".1", ".2", ".3", ".4", ".5"].map(|end| folder.path().join(format!("a.log{end}")));
             let all = || paths.iter().filter_map(|path| fs::read_to_string(path).ok()).collect::<String>();
-            let mut log = LogFile::new(paths[0].clone(), 1, 0o640);
+            let mut log = LogFile::new(paths[0].clone(), 1);
             "abcdefg".bytes().for_each(|line| log.write_all(&[line]).unwrap());
             assert_eq!(all(), "gfedc");
             (0..5).filter(|age| deleted & (1 << age) != 0).for_each(|age| fs::remove_file(&paths[age]).unwrap());
@@ -103,10 +102,10 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let [link, real] = ["a.log", "real"].map(|name| folder.path().join(name));
         symlink(&real, &link).unwrap();
-        let mut log = LogFile::new(link, 1, 0o644);
+        let mut log = LogFile::new(link, 1);
         log.write_all(b"a").unwrap();
-        fs::set_permissions(&real, fs::Permissions::from_mode(0o600)).unwrap();
+        fs::set_permissions(&real, fs::Permissions::from_mode(0o640)).unwrap();
         log.write_all(b"b").unwrap();
-        assert_eq!((fs::read(&real).unwrap(), real.metadata().unwrap().mode() & 0o777), (b"b".into(), 0o600));
+        assert_eq!((fs::read(&real).unwrap(), real.metadata().unwrap().mode() & 0o777), (b"b".into(), 0o640));
     }
 }

@@ -16,7 +16,7 @@ use tracing_appender::non_blocking::{ErrorCounter, NonBlocking, NonBlockingBuild
 use tracing_subscriber::{EnvFilter, fmt, layer::SubscriberExt, util::SubscriberInitExt};
 
 use super::{Args, entry::Entry, outside, spans::RequestSpans, systemd};
-use crate::{log_file::LogFile, output::note, security::audit};
+use crate::{log_file::LogFile, output::note, private_files, security::audit};
 
 /// A log file is rotated when it is this large, in bytes.
 pub const LOG_FILE_BYTES: usize = 10 << 20;
@@ -52,8 +52,9 @@ impl Drop for LogGuard {
 
 /// Starts logging to `<run-dir>/<node>.log`, which is rotated by size. Also logs to standard error if that is a
 /// terminal or `--log-stderr` is given. The level comes from `RUST_LOG` and defaults to `info`. Also logs panics, and
-/// stops SIGHUP from terminating the process.
+/// stops SIGHUP from terminating the process. Makes the server's files private, both existing and future ones.
 pub fn start_log(args: &Args, node: &str, format: LogFormat) -> anyhow::Result<LogGuard> {
+    private_files::close_new_files();
     let filter = log_filter()?;
     let entry = |has_priority| Entry { format, server: node.to_owned(), has_priority };
     if args.audit_stdout {
@@ -71,6 +72,7 @@ pub fn start_log(args: &Args, node: &str, format: LogFormat) -> anyhow::Result<L
         .with(stderr.map(|stderr| fmt::layer().event_format(entry(is_journal)).with_ansi(false).with_writer(stderr)))
         .try_init()
         .context("logging was started twice in one process")?;
+    private_files::close_existing_files(&args.run_dir, node);
     LOST.get_or_init(|| lost);
     *WRITERS.lock().unwrap_or_else(PoisonError::into_inner) =
         Writers { file: Some(file_writer), stderr: stderr_writer };
@@ -152,7 +154,7 @@ pub(super) fn log_filter() -> anyhow::Result<EnvFilter> {
 
 fn log_file(run_dir: &Path, node: &str) -> anyhow::Result<LogFile> {
     let path = run_dir.join(format!("{node}.log"));
-    let mut file = LogFile::new(path.clone(), LOG_FILE_BYTES as u64, 0o666);
+    let mut file = LogFile::new(path.clone(), LOG_FILE_BYTES as u64);
     std::fs::create_dir_all(run_dir).and_then(|()| file.current().map(|_| ())).with_context(|| {
         format!("cannot write the log {}; choose another --run-dir or correct its permissions", path.display())
     })?;

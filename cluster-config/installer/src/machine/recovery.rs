@@ -104,7 +104,7 @@ pub fn staged() -> PathBuf {
 /// Creates an empty folder for the backup of a restore, and returns the backup's path, [`staged`].
 pub fn begin() -> anyhow::Result<PathBuf> {
     clear()?;
-    DirBuilder::new().recursive(true).mode(0o750).create(DATA)?;
+    DirBuilder::new().recursive(true).mode(0o700).create(DATA)?;
     DirBuilder::new().mode(0o700).create(staged().parent().context("it is in a folder")?)?;
     Ok(staged())
 }

@@ -70,12 +70,12 @@ pub fn prepare() -> anyhow::Result<User> {
     output(Command::new("systemctl").args(["cat", "catalog-store.service"])).context(missing)?;
     let user = User::find().context(missing)?;
     std::fs::create_dir_all(ETC)?;
-    for (folder, mode) in [(DATA, 0o750), (BACKUPS, 0o700)] {
-        let created = DirBuilder::new().recursive(true).mode(mode).create(folder);
+    for folder in [DATA, BACKUPS] {
+        let created = DirBuilder::new().recursive(true).mode(0o700).create(folder);
         created.with_context(|| format!("cannot create {folder}"))?;
         // A newly mounted disk belongs to root, and is open to all users. Ignore errors: a file server may refuse both
         // changes, and the systemd units then report any missing access.
-        let _ = std::fs::set_permissions(folder, Permissions::from_mode(mode));
+        let _ = std::fs::set_permissions(folder, Permissions::from_mode(0o700));
         let _ = chown(folder, Some(user.uid), Some(user.gid));
     }
     Ok(user)

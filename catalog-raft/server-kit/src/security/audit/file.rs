@@ -39,7 +39,7 @@ struct Counts {
 
 impl AuditFile {
     pub fn start(path: PathBuf) -> io::Result<Self> {
-        Self::writing_to(path.display().to_string(), LogFile::new(path, FILE_BYTES, 0o640))
+        Self::writing_to(path.display().to_string(), LogFile::new(path, FILE_BYTES))
     }
 
     /// Writes to standard output. Lines of the two audit logs do not interleave, because `write_all` locks standard

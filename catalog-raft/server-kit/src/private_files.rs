@@ -1,0 +1,44 @@
+//! Keeps a server's files private to its user, because its data and logs have customers' names and addresses.
+
+use std::{
+    fs::{self, Permissions},
+    io,
+    os::unix::fs::PermissionsExt,
+    path::Path,
+};
+
+use rustix::{fs::Mode, process::umask};
+
+/// The permissions of a file's group and of all other users.
+const OTHERS: u32 = 0o077;
+
+/// Makes all files and folders that this process creates from now on private.
+pub(crate) fn close_new_files() {
+    umask(Mode::from(OTHERS));
+}
+
+/// Makes the existing data folder, logs and audit logs of the server `node` private. A private folder hides all that is
+/// in it. A failure is only logged, because some file systems have no permissions.
+pub(crate) fn close_existing_files(run_dir: &Path, node: &str) {
+    let is_own = |name: &str| {
+        let rest = name.strip_prefix(node);
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(".log") || rest.starts_with(".audit"))
+    };
+    let entries = fs::read_dir(run_dir).into_iter().flatten().flatten();
+    for path in entries.filter(|entry| entry.file_name().to_str().is_some_and(is_own)).map(|entry| entry.path()) {
+        if let Err(error) = close(&path) {
+            let path = path.display();
+            tracing::warn!("other users may read {path}, which cannot be made private: {error}; run chmod go= {path}");
+        }
+    }
+}
+
+fn close(path: &Path) -> io::Result<()> {
+    let found = fs::metadata(path)?;
+    let mode = found.permissions().mode();
+    // A log may be a link to a device, such as /dev/null, whose permissions must stay.
+    if mode & OTHERS != 0 && (found.is_file() || found.is_dir()) {
+        fs::set_permissions(path, Permissions::from_mode(mode & !OTHERS))?;
+    }
+    Ok(())
+}
