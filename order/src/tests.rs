@@ -227,6 +227,22 @@ async fn a_batch_of_a_front_end_keeps_its_ids_and_births() {
 }
 
 #[tokio::test]
+async fn a_batch_is_not_decoded_far_beyond_its_limits() {
+    let shop = Running::start(20_000, 5000).await;
+    let line = Line { item_number: 1, quantity: 1 };
+    let returning = |lines| command(Action::Return(Return::new(CommandId(1), vec![line; lines], true)));
+    for commands in [vec![order(1); 20_000], vec![returning(1_000_000)]] {
+        // Without its last byte, a batch that is decoded to the end gets 400.
+        let mut body = encode_batch(&PlaceBatch { commands: commands.iter().collect(), wait_ms: 1 });
+        body.pop();
+        assert_eq!(problem(batch(&shop, &[], 1).body(body).send().await.unwrap()).await.0, 422);
+    }
+    let full = vec![returning(100); 1024];
+    let body = encode_batch(&PlaceBatch { commands: full.iter().collect(), wait_ms: 1 });
+    assert_eq!(order_link::v2::decode_batch(&body).unwrap().commands, full);
+}
+
+#[tokio::test]
 async fn a_batch_of_too_old_a_release_is_refused_with_what_to_install() {
     let shop = Running::start(20_000, 100).await;
     let send = async |level: Option<u8>| {

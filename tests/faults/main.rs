@@ -8,6 +8,7 @@ mod disk;
 mod exhaustion;
 mod full_disk;
 mod hostile;
+mod large_requests;
 mod network;
 mod office;
 mod overload;

@@ -48,6 +48,7 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
     let layout = |name| value("cluster-config/src", "layout/raw", name);
     let front = |module, name| value(FRONT, module, name);
     let head = |name| value(KIT, "http/parse_errors", name);
+    let budget = |name| value(API, "body/budget", name);
     let lines = model("stored/scalars", "MAX_LINES");
     let order_batches = value("order/src", "checkout", "IN_FLIGHT") * model("protocol", "MAX_SUBMIT");
     let front_batches = value("order/link/src", "orders", "IN_FLIGHT") * value("order/link/src", "lib", "MAX_BATCH");
@@ -80,8 +81,12 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
         ("the Raft log since", vec![layout("snapshot_entries"), layout("snapshot_bytes")]),
         ("replicas", vec![value(NET, "client/options", "MAX_REPLICAS")]),
         ("the URL", vec![head("MAX_TARGET")]),
+        ("parameters", vec![value(API, "backend/request", "MAX_PARAMETERS")]),
         ("headers", vec![head("MAX_HEADERS"), head("MAX_HEAD")]),
+        ("the time for the URL", vec![value(KIT, "http/heads", "HEAD_TIMEOUT")]),
         ("a body", ["MAX_BODY", "MAX_BATCH_BODY", "MAX_IMPORT_BODY"].map(|name| value(API, "body", name)).into()),
+        ("any list", ["MAX_OUTER", "MAX_INNER"].map(|name| value(API, "body/lists", name)).into()),
+        ("[unfinished", vec![budget("TOTAL"), budget("RESERVE"), value(API, "body", "MAX_BODY"), budget("FREE")]),
         ("a file", file.map(|(module, name)| front(module, name)).collect()),
         ("preview files", vec![front("front", "MAX_FILE_UPLOADS"), front("api/import", "QUEUE_TIMEOUT")]),
         ("`sku`, `barcode`", vec![model("v2/profile", "MAX_IDENTIFIER")]),

@@ -1,13 +1,18 @@
 //! Deserializes request bodies, and validates fields that several kinds of bodies share.
 
+pub mod budget;
+pub(crate) mod lists;
+pub(crate) mod receive;
+
 use std::sync::Arc;
 
 use catalog_model::v2::MAX_IDENTIFIER;
 use serde::{Deserialize, de::DeserializeOwned};
 
+use self::lists::{TooLong, first_too_long};
 use crate::{
     object::Object,
-    problem::{Problem, bad_request, too_large},
+    problem::{Problem, bad_request, invalid, too_large},
 };
 
 /// The maximum length of a request body, in bytes.
@@ -22,8 +27,22 @@ const MAX_MESSAGE: usize = 400;
 
 /// Deserializes a JSON object of at most `limit` bytes. `what` describes the expected body in errors: "an order".
 pub(crate) fn parse<T: DeserializeOwned>(what: &str, limit: usize, body: &[u8]) -> Result<T, Problem> {
+    parse_with(what, limit, body, |list| invalid(list.to_string()))
+}
+
+/// Like [`parse`], for a body whose lists have an error code of their own. `refuse` builds the error for a list that is
+/// too long to deserialize.
+pub(crate) fn parse_with<T: DeserializeOwned>(
+    what: &str,
+    limit: usize,
+    body: &[u8],
+    refuse: impl FnOnce(TooLong<'_>) -> Problem,
+) -> Result<T, Problem> {
     if body.len() > limit {
         return Err(too_large(limit));
+    }
+    if let Some(list) = first_too_long(body) {
+        return Err(refuse(list));
     }
     let Object(value) = serde_json::from_slice(body).map_err(|error| {
         bad_request(format!("the body is not {what}: {error}").chars().take(MAX_MESSAGE).collect::<String>())

@@ -16,6 +16,7 @@ use crate::{
     path,
     problem::{Problem, bad_request},
     refusals::INVALID_ORDER,
+    selling::too_many_lines,
 };
 
 /// Checks the code of a channel.
@@ -45,7 +46,7 @@ pub(crate) fn parse_path(path: &str) -> Result<(Arc<str>, Arc<str>), Problem> {
 /// # Errors
 /// 413 or 400 if the body is malformed, 422 if a value is out of range.
 pub fn parse_report(channel: Arc<str>, number: Arc<str>, body: &[u8]) -> Result<ChannelReport, Problem> {
-    let document = body::parse("a channel's order", MAX_BATCH_BODY, body)?;
+    let document = body::parse_with("a channel's order", MAX_BATCH_BODY, body, too_many_lines)?;
     report(channel, number, document).map_err(|detail| INVALID_ORDER.because(detail))
 }
 

@@ -14,7 +14,7 @@ use crate::{
     json,
     locations::{optional_code, parse_code},
     problem::{Problem, invalid},
-    selling::{check_missing, parse_optional, unpriced_lines},
+    selling::{check_missing, parse_optional, too_many_lines, unpriced_lines},
 };
 
 pub fn parse_shipment(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
@@ -51,7 +51,7 @@ pub fn parse_cancellation(
 
 pub fn parse_reallocation(order: OrderId, body: &[u8]) -> Result<Action, Problem> {
     let json::NewReallocation { to, from, lines, restock, reason, missing } =
-        body::parse("a reallocation", MAX_BODY, body)?;
+        body::parse_with("a reallocation", MAX_BODY, body, too_many_lines)?;
     if from.as_ref() == Some(&to) {
         return Err(invalid("from and to must be different locations"));
     }

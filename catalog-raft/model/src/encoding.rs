@@ -41,7 +41,24 @@ pub fn encode_onto<T: Serialize>(bytes: &mut Vec<u8>, value: &T) {
 /// # Errors
 /// `InvalidData` if `bytes` is not exactly one value.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
-    match decode_first(bytes)? {
+    only_value(bytes, decode_first(bytes)?)
+}
+
+/// Like [`decode`], for a value of which the caller knows more. Decoding stops once the value has more than `limit`
+/// bytes, counting each integer and each length at its full width. That bounds the entries of all its lists together.
+///
+/// # Errors
+/// `QuotaExceeded` beyond the limit, and otherwise those of [`decode`].
+pub fn decode_within<T: DeserializeOwned>(bytes: &[u8], limit: usize) -> io::Result<T> {
+    match decode_limited(bytes, limit.min(limit_for(bytes))) {
+        Ok(decoded) => only_value(bytes, decoded),
+        Err(DecodeError::LimitExceeded) if limit < limit_for(bytes) => Err(io::ErrorKind::QuotaExceeded.into()),
+        Err(error) => Err(invalid(error.to_string())),
+    }
+}
+
+fn only_value<T>(bytes: &[u8], decoded: (T, &[u8])) -> io::Result<T> {
+    match decoded {
         (value, []) => Ok(value),
         (_, rest) => Err(invalid(format!("{} bytes after a value of {}", rest.len(), bytes.len() - rest.len()))),
     }
@@ -53,12 +70,18 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
 /// # Errors
 /// `InvalidData` if `bytes` does not begin with a valid value.
 pub fn decode_first<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<(T, &[u8])> {
-    let limit = bytes.len().saturating_mul(BYTES_PER_BYTE).clamp(MAX_CLAIM, LARGEST_LIMIT);
+    decode_limited(bytes, limit_for(bytes)).map_err(|error| invalid(error.to_string()))
+}
+
+fn limit_for(bytes: &[u8]) -> usize {
+    bytes.len().saturating_mul(BYTES_PER_BYTE).clamp(MAX_CLAIM, LARGEST_LIMIT)
+}
+
+fn decode_limited<T: DeserializeOwned>(bytes: &[u8], limit: usize) -> Result<(T, &[u8]), DecodeError> {
     let config = bincode::config::standard().with_limit::<LARGEST_LIMIT>();
-    match bincode::borrow_decode_from_slice_with_context(bytes, config, Surplus(LARGEST_LIMIT - limit)) {
-        Ok((Limited(value), read)) => Ok((value, &bytes[read..])),
-        Err(e) => Err(invalid(e.to_string())),
-    }
+    let surplus = Surplus(LARGEST_LIMIT - limit);
+    let (Limited(value), read) = bincode::borrow_decode_from_slice_with_context(bytes, config, surplus)?;
+    Ok((value, &bytes[read..]))
 }
 
 /// The number of bytes to deduct from [`LARGEST_LIMIT`] before decoding, which lowers the size limit for one value.

@@ -3,6 +3,8 @@
 
 mod fairness;
 mod gate;
+mod heads;
+mod hosts;
 mod idle;
 mod ids;
 mod origins;
@@ -22,6 +24,7 @@ use std::{convert::Infallible, error::Error, future::Future, net::SocketAddr, pi
 use catalog_net::{Port, Stream, TcpListener, TcpStream, shortage};
 use cluster_tls::Peer;
 use futures::TryFutureExt;
+use http_api::body::budget::{Budget, FREE};
 use hyper::{
     Request, Response,
     body::{Body, Bytes, Incoming},
@@ -40,6 +43,7 @@ pub use self::gate::Gate;
 
 use self::{
     fairness::{ConnectionFairness, Queue},
+    heads::Head,
     idle::Answer,
     over_limit::OverLimit,
     parse_errors::{ExplainedErrors, MAX_HEAD},
@@ -61,8 +65,8 @@ pub struct Limits {
     pub connections: usize,
     /// How many quarters of the process's file descriptors the connections may take. The rest is for its other work.
     pub quarters_of_files: usize,
-    /// How long a connection may be idle or take to send a request's headers. The connection is closed after this time,
-    /// or up to 25% later.
+    /// How long a connection may wait for the head of its next request. The connection is closed after this time, or up
+    /// to 25% later.
     pub head: Duration,
 }
 
@@ -105,6 +109,7 @@ where
     let connections = GracefulShutdown::new();
     let mut places = Places::new(limits);
     let queue = Queue::default();
+    let budget = Budget::default();
     let mut over_limit = OverLimit::new();
     let mut http = http1::Builder::new();
     http.max_buf_size(MAX_HEAD);
@@ -133,6 +138,7 @@ where
             let gate = gate.clone();
             let service = service.clone();
             let http = http.clone();
+            let budget = budget.clone();
             let watcher = connections.watcher();
             let fairness = ConnectionFairness::new(&queue);
             let counted = open.enter();
@@ -154,8 +160,13 @@ where
                     let service = gate.before(service, caller);
                     let gate = &gate;
                     let trace = &*trace;
-                    move |request: Request<Incoming>| {
+                    let budget = &budget;
+                    move |mut request: Request<Incoming>| {
                         let answering = activity.begin_answer();
+                        heads::charge_query(activity, budget, request.uri().query().unwrap_or_default());
+                        if request.body().size_hint().upper().is_none_or(|bytes| bytes > FREE as u64) {
+                            request.extensions_mut().insert(budget.clone());
+                        }
                         let route = http_api::routes::label(request.uri().path());
                         let series = gate.security().requests.series(route, request.method());
                         let revocation = revocation::watch(gate, &caller, route, request.headers());
@@ -172,7 +183,8 @@ where
                         )
                     }
                 });
-                let stream = ExplainedErrors::new(TokioIo::new(stream), activity.clone(), !caller.is_plain);
+                let head = Head::new(budget.clone());
+                let stream = ExplainedErrors::new(TokioIo::new(stream), activity.clone(), head, !caller.is_plain);
                 let connection = pin!(watcher.watch(http.serve_connection(stream, service)));
                 let connection = trace::scope(trace.clone(), connection);
                 tokio::select! {

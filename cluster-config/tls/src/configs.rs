@@ -79,6 +79,8 @@ pub struct Configs {
     pub(crate) chain: Vec<CertificateDer<'static>>,
     pub(crate) pems: Pems,
     verifier: Arc<dyn ClientCertVerifier>,
+    /// The host names in the holder's certificates, without its role name.
+    hosts: Vec<String>,
 }
 
 impl Configs {
@@ -114,7 +116,9 @@ impl Configs {
         let own = Certificate::from_der(&chain[0])?;
         let public = for_anybody(pems.public.as_ref().unwrap_or(&pems.own));
         let (mut public, shown) = public.map_err(Error::about("`certificate` and `key` of the front end"))?;
+        let mut hosts = Vec::from_iter(own.names.iter().skip(1).cloned());
         if let Some(pem) = &pems.public {
+            hosts.extend(Certificate::from_pem(pem.chain.as_bytes())?.names);
             let [own, for_browsers] = [&pems.own, pem].map(KeyPem::certified);
             public.cert_resolver = Arc::new(ByName::new(own?, for_browsers?)?);
         }
@@ -134,6 +138,16 @@ impl Configs {
             chain,
             pems,
             verifier,
+            hosts,
+        })
+    }
+
+    /// Whether one of the holder's certificates was issued for the host `name`, also by a wildcard.
+    pub fn has_host(&self, name: &str) -> bool {
+        let domain = name.split_once('.').map_or("", |(_, domain)| domain);
+        self.hosts.iter().any(|host| match host.strip_prefix("*.") {
+            Some(covered) => covered.eq_ignore_ascii_case(domain),
+            None => host.eq_ignore_ascii_case(name),
         })
     }
 

@@ -8,7 +8,7 @@ use std::io;
 
 use catalog_model::{
     NodeId,
-    encoding::{decode, decode_first, encode},
+    encoding::{decode_first, decode_within, encode},
     frame::invalid,
     v2::Command,
     wire::SizedAnswer,
@@ -19,9 +19,12 @@ use catalog_net::{
 };
 pub use http_api::backend::Placed;
 
-use crate::{MAX_BATCH_LINES, NotPlaced, PlaceBatch};
+use crate::{MAX_BATCH, MAX_BATCH_LINES, NotPlaced, PlaceBatch};
 
 const MARKER: u8 = 0xff;
+/// How many bytes a batch may gain when its integers and lengths are widened. That is enough for [`MAX_BATCH`] commands
+/// with [`MAX_BATCH_LINES`] lines, but not for millions of empty entries.
+const MAX_WIDENING: usize = 4 << 20;
 /// The request header in which the sender announces the highest feature level that it supports.
 pub const LEVEL_HEADER: &str = "catalog-level";
 
@@ -35,8 +38,17 @@ pub fn encode_batch(batch: &PlaceBatch<&Command>) -> Vec<u8> {
 }
 
 /// Decodes the body of a request to [`BATCH_PATH`](crate::BATCH_PATH).
+///
+/// # Errors
+/// `QuotaExceeded` for too many commands or lines, before those are in memory. `InvalidData` for a malformed body.
 pub fn decode_batch(body: &[u8]) -> io::Result<PlaceBatch<Command>> {
-    decode(after_marker(body)?)
+    let batch = after_marker(body)?;
+    // The encoding of a batch begins with the number of its commands.
+    let (commands, _) = decode_first::<usize>(batch)?;
+    if commands > MAX_BATCH {
+        return Err(io::ErrorKind::QuotaExceeded.into());
+    }
+    decode_within(batch, batch.len() + MAX_WIDENING)
 }
 
 /// Encodes the response body, with one result for each command, in order. Results that would make the body longer than

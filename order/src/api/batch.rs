@@ -1,7 +1,7 @@
 //! The batch route, on which front ends send many order and hold commands in one request. The front end sets each
 //! command's id and `issued_at`.
 
-use std::{sync::Arc, time::Duration};
+use std::{io::ErrorKind, sync::Arc, time::Duration};
 
 use axum::{
     Extension,
@@ -41,10 +41,12 @@ pub(super) async fn place(
         return Err(Refused::new(&UPGRADE_REQUIRED, too_old("the sender of this batch", level)));
     }
     // Only this refusal has the status 400, from which a sender concludes that this server lacks a feature level.
-    let mut batch = decode_batch(&body).map_err(|error| Refused::new(&BAD_REQUEST, error.to_string()))?;
-    if batch.commands.len() > MAX_BATCH {
-        return Err(invalid(format!("{} commands in one batch: send at most {MAX_BATCH}", batch.commands.len())));
-    }
+    let mut batch = decode_batch(&body).map_err(|error| match error.kind() {
+        ErrorKind::QuotaExceeded => invalid(format!(
+            "the batch is too long: send at most {MAX_BATCH} commands, of at most {MAX_LINES} lines each"
+        )),
+        _ => Refused::new(&BAD_REQUEST, error.to_string()),
+    })?;
     if !batch.commands.iter().all(is_order) {
         return Err(invalid(format!("each command must be about an order or a hold, of 1 to {MAX_LINES} lines")));
     }

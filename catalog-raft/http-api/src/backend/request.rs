@@ -17,23 +17,29 @@ use catalog_model::{
     owners::is_foreign,
     v2::{Action, ItemPatch, NewHold, NotOwner, Outcome},
 };
-use http_body_util::{BodyExt, LengthLimitError, Limited};
+use http_body_util::BodyExt;
 use tokio::time::{Instant, timeout_at};
 
 use crate::{
     access::Server,
     backend::{Author, Backend, Lacks, ReadOptions},
-    body::MAX_BODY,
+    body::{
+        MAX_BODY, MAX_IMPORT_BODY,
+        budget::{Budget, Share},
+        receive::{Unreceived, receive},
+    },
     items::{self, Conditions, ItemName},
     key::{Key, parse_id},
     page::digits,
-    problem::{Problem, bad_request, too_large},
-    refusals::{self, NOT_PERMITTED, REQUEST_TIMEOUT, TOKEN_NEEDED},
+    problem::{Problem, bad_request, nothing_done, too_large},
+    refusals::{self, NOT_PERMITTED, OVERLOADED, REQUEST_TIMEOUT, TOKEN_NEEDED},
     response::{EVENT_STREAM, IDEMPOTENCY_KEY, MIN_REVISION, Refused},
 };
 
 /// How many bytes over the size limit are read and discarded when a request body is too large.
 const MAX_DISCARDED: usize = 16 << 20;
+/// The most parameters of a query. A route that ignores unknown parameters also ignores those beyond this limit.
+const MAX_PARAMETERS: usize = 1_000;
 
 /// An HTTP request as a handler receives it, with the server's backend and the request's deadline.
 pub struct Call {
@@ -43,6 +49,8 @@ pub struct Call {
     headers: HeaderMap,
     /// Never locked: the mutex only makes a `Call` shareable across an `.await`.
     body: Mutex<Body>,
+    /// What a long body takes of the listener's budget. It lasts as long as the handler, which keeps the parsed body.
+    share: Option<Share>,
     deadline: Instant,
     query: Vec<(String, String)>,
     author: Author,
@@ -81,7 +89,8 @@ impl Call {
     /// Wraps a request without validating its query parameters. The time until the deadline starts now.
     pub fn new(backend: Arc<dyn Backend>, request: Request) -> Self {
         let (mut head, body) = request.into_parts();
-        let parse = |query: &str| form_urlencoded::parse(query.as_bytes()).into_owned().collect();
+        let parse =
+            |query: &str| form_urlencoded::parse(query.as_bytes()).into_owned().take(MAX_PARAMETERS + 1).collect();
         let mut query: Vec<_> = head.uri.query().map(parse).unwrap_or_default();
         // For compatibility, replicas use the last value of a repeated parameter.
         if backend.server() == Server::Replica {
@@ -96,6 +105,7 @@ impl Call {
             uri: head.uri,
             headers: head.headers,
             body: Mutex::new(body),
+            share: head.extensions.get().map(Budget::share),
             query,
         }
     }
@@ -105,6 +115,9 @@ impl Call {
         let Some(query) = self.uri.query() else { return Ok(()) };
         let server = self.backend.server();
         items::check_encoding(query)?;
+        if self.query.len() > MAX_PARAMETERS {
+            return Err(bad_request(format!("the query has more than {MAX_PARAMETERS} parameters: send fewer")));
+        }
         for (index, (name, _)) in self.query.iter().enumerate() {
             if !known.contains(name) {
                 let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
@@ -304,7 +317,7 @@ impl Call {
         self.body_within(MAX_BODY).await
     }
 
-    /// Reads the whole body. Returns 413 if the body exceeds `most` bytes.
+    /// Reads the whole body. Returns 413 if the body exceeds `most` bytes, and 429 if other requests need its memory.
     pub async fn body_within(&mut self, most: usize) -> Result<Bytes, Refused> {
         if self.body_mut().size_hint().lower() > most as u64 {
             // A client that sent `Expect: 100-continue` has not sent the body yet.
@@ -313,13 +326,21 @@ impl Call {
             }
             return Err(too_large(most).into());
         }
-        match timeout_at(self.deadline, Limited::new(self.body_mut(), most).collect()).await {
-            Ok(Ok(body)) => Ok(body.to_bytes()),
-            Ok(Err(error)) if error.is::<LengthLimitError>() => {
+        // Only uploaded files are longer. One would fill the budget, so their route limits their number instead.
+        let share = self.share.as_ref().filter(|_| most <= MAX_IMPORT_BODY);
+        let body = self.body.get_mut().unwrap_or_else(PoisonError::into_inner);
+        match timeout_at(self.deadline, receive(body, most, share)).await {
+            Ok(Ok(body)) => Ok(body),
+            Ok(Err(Unreceived::Evicted)) => {
+                self.discard(most).await;
+                let advice = nothing_done(self.headers.contains_key(IDEMPOTENCY_KEY));
+                Err(OVERLOADED.not_attempted("too many long requests are being sent", advice).into())
+            }
+            Ok(Err(Unreceived::TooLarge)) => {
                 self.discard(MAX_DISCARDED).await;
                 Err(too_large(most).into())
             }
-            Ok(Err(_)) => Err(bad_request("the body is incomplete").into()),
+            Ok(Err(Unreceived::Incomplete)) => Err(bad_request("the body is incomplete").into()),
             Err(_) => Err(Refused::new(&REQUEST_TIMEOUT, "the body did not arrive in time")),
         }
     }

@@ -14,7 +14,7 @@ use super::{
     profile::check_profile,
 };
 use crate::{
-    body::{MAX_BATCH_BODY, parse},
+    body::{MAX_BATCH_BODY, lists::TooLong, parse_with},
     json::{ImportBatch, ImportRow, Integer, ProblemRow},
     locations::first_stock,
     problem::{Problem, bad_request, of_row, too_large},
@@ -30,10 +30,9 @@ const DEFAULT_TOPIC: &str = "Other";
 /// 413 or 400 if the body is malformed. 422 if rows are wrong: `items` lists the first [`MAX_NAMED_ROWS`] of them, and
 /// `count` is their number.
 pub fn parse_import(body: &[u8]) -> Result<Action, Problem> {
-    let ImportBatch { items, existing } = parse("a batch of items", MAX_IMPORT_BODY, body)?;
-    if body.len() > MAX_BATCH_BODY
-        && items.iter().all(|row| row.profile() == ProfilePatch::default() && row.locations.is_none())
-    {
+    let ImportBatch { items, existing } =
+        parse_with("a batch of items", MAX_IMPORT_BODY, body, |list| too_long(body, &list))?;
+    if body.len() > MAX_BATCH_BODY && are_plain(&items) {
         return Err(too_large(MAX_BATCH_BODY));
     }
     for (index, row) in items.iter().enumerate() {
@@ -45,6 +44,21 @@ pub fn parse_import(body: &[u8]) -> Result<Action, Problem> {
         }
     }
     Ok(Action::ImportItems { items: check_rows(items, MAX_IMPORT, |row| row.item_number.clone(), item_of)?, existing })
+}
+
+/// Whether no row has the fields that allow a batch to be longer than [`MAX_BATCH_BODY`].
+fn are_plain(rows: &[ImportRow]) -> bool {
+    rows.iter().all(|row| row.profile() == ProfilePatch::default() && row.locations.is_none())
+}
+
+/// The error for a list that is too long to deserialize. The rows before the limit decide whether the body has too many
+/// bytes as well, which takes precedence.
+fn too_long(body: &[u8], list: &TooLong<'_>) -> Problem {
+    let first_rows = || serde_json::from_slice::<ImportBatch>(&[&body[..list.offset], b"]}"].concat());
+    if body.len() > MAX_BATCH_BODY && list.row.is_none() && first_rows().is_ok_and(|batch| are_plain(&batch.items)) {
+        return too_large(MAX_BATCH_BODY);
+    }
+    INVALID.because(list.to_string())
 }
 
 fn item_of(item_number: Option<ItemNumber>, row: ImportRow) -> Result<NewItem, Problem> {

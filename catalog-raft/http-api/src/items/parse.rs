@@ -7,11 +7,11 @@ use catalog_model::{
 
 use super::{invalid, profile::check_profile};
 use crate::{
-    body::{MAX_BODY, optional_text, parse},
+    body::{MAX_BODY, lists::TooLong, optional_text, parse_with},
     json::{self, Integer},
     locations::{first_stock, optional_code},
     problem::{Problem, bad_request},
-    refusals::UNSUPPORTED_MEDIA_TYPE,
+    refusals::{INVALID, UNSUPPORTED_MEDIA_TYPE},
 };
 
 /// Checks the content type of a request body.
@@ -31,7 +31,12 @@ pub fn parse_content_type(content_type: Option<&str>) -> Result<(), Problem> {
 /// # Errors
 /// 413 or 400 if the body is malformed, 422 if a value is out of range.
 pub fn parse_new_item(body: &[u8]) -> Result<Action, Problem> {
-    new_item(parse("an item", MAX_BODY, body)?).map(Action::AddItem)
+    new_item(parse_with("an item", MAX_BODY, body, too_long)?).map(Action::AddItem)
+}
+
+/// The error for a list that is too long to deserialize, with the code that the list's validation uses.
+fn too_long(list: TooLong<'_>) -> Problem {
+    if list.field == "locations" { INVALID.because(list.to_string()) } else { invalid(list.to_string()) }
 }
 
 fn new_item(body: json::NewItem) -> Result<NewItem, Problem> {
@@ -58,7 +63,7 @@ fn new_item(body: json::NewItem) -> Result<NewItem, Problem> {
 /// # Errors
 /// 413 or 400 if the body is malformed, 422 if a value is out of range.
 pub fn parse_change(item_number: ItemNumber, if_match: Option<Version>, body: &[u8]) -> Result<Action, Problem> {
-    let body: json::ItemChange = parse("a change of an item", MAX_BODY, body)?;
+    let body: json::ItemChange = parse_with("a change of an item", MAX_BODY, body, too_long)?;
     let mut patch = ItemPatch::new(item_number);
     patch.profile = check_profile(body.profile())?;
     patch.title = body.title.map(title).transpose()?.map(Into::into);

@@ -40,7 +40,8 @@ refusals! {
 
     FOREIGN_PAGE = 403 "foreign-page" {
         operations: "GUARDED",
-        meaning: "A web page of another site sent the request.",
+        meaning: "A web page of another site sent the request, or it has no token and \
+            [an unknown host name](cors.md#unknown-host-names).",
         remedy: "If the site is yours, [add it to `allowed_origins`](cors.md#allowed-origins).",
     }
 

@@ -18,7 +18,7 @@ use super::{
     lines::{purchase, set_returned_lines},
 };
 use crate::{
-    body::{self, MAX_BATCH_BODY, MAX_BODY},
+    body::{self, MAX_BATCH_BODY, MAX_BODY, lists::TooLong},
     items::parse_content_type,
     json::{self, Integer},
     key::Key,
@@ -43,7 +43,7 @@ pub fn parse_purchases(
     body: &[u8],
 ) -> Result<Vec<(Key, Action)>, Problem> {
     parse_content_type(content_type)?;
-    let json::OrderBatch { orders } = body::parse("an order", MAX_BATCH_BODY, body)?;
+    let json::OrderBatch { orders } = body::parse_with("an order", MAX_BATCH_BODY, body, too_many_lines)?;
     if !(1..=MAX_ORDERS).contains(&orders.len()) {
         return Err(invalid(format!("a request must have 1 to {MAX_ORDERS} orders, not {}", orders.len())));
     }
@@ -153,7 +153,16 @@ pub fn parse_cancellation(order: OrderId, body: &[u8]) -> Result<Action, Problem
 
 fn parse<T: DeserializeOwned>(what: &str, content_type: Option<&str>, body: &[u8]) -> Result<T, Problem> {
     parse_content_type(content_type)?;
-    body::parse(what, MAX_BODY, body)
+    body::parse_with(what, MAX_BODY, body, too_many_lines)
+}
+
+/// The error for a list that is too long to deserialize, in a request about orders.
+pub(crate) fn too_many_lines(list: TooLong<'_>) -> Problem {
+    let problem = invalid(list.to_string());
+    match list.row {
+        Some(index) if list.field == "orders" => problem.of_order(index),
+        _ => problem,
+    }
 }
 
 pub(crate) fn parse_optional<T: DeserializeOwned + Default>(

@@ -1,6 +1,7 @@
 //! The checks that every HTTP request passes before routing, so that no server or route can omit them. The `origins`
 //! module refuses writes from web pages of other sites, and lets pages of allowed origins read responses (CORS). Then
-//! the `rights` module checks the sender's rights, and the request is recorded in the audit log.
+//! the `rights` module checks the sender's rights, the `hosts` module refuses anonymous requests for foreign host
+//! names, and the request is recorded in the audit log.
 
 use std::{
     convert::Infallible,
@@ -34,6 +35,7 @@ use hyper::{
 use tokio::{task::JoinError, time::Instant};
 
 use super::{
+    hosts,
     origins::{Decision, Origins},
     refusal,
     request_log::RequestLog,
@@ -177,21 +179,23 @@ impl Gate {
         {
             return Err(UNAVAILABLE.because(why));
         }
-        if (tokens.is_none() && !audit.is_on()) || (caller.is_plain && self.0.servers_route == Some(path)) {
-            return Ok(None);
-        }
+        let is_unguarded =
+            (tokens.is_none() && !audit.is_on()) || (caller.is_plain && self.0.servers_route == Some(path));
         // A dev store's control routes need no token, so that a test can move the clock whichever tokens it uses.
-        if self.0.is_dev_store && path.starts_with(dev_store::PREFIX) {
-            return Ok(None);
+        let is_control = self.0.is_dev_store && path.starts_with(dev_store::PREFIX);
+        let credential = Credential::of(tokens.as_ref(), caller, request.headers());
+        if is_unguarded || is_control {
+            return self.check_host(caller, &credential, request).map(|()| None);
         }
         let access = routes::access_with_query(request.method(), request.uri());
-        let credential = Credential::of(tokens.as_ref(), caller, request.headers());
         if let Some(Err(problem)) = tokens.as_ref().map(|tokens| credential.check(tokens, access, caller, request)) {
             if ![RATE_EXCEEDED.code, UNAVAILABLE.code].contains(&problem.code) {
                 audit.refusal(&credential.actor(caller.from), &what(), Some(problem.status), &problem.detail);
             }
             return Err(problem);
         }
+        // The rights come first, so that a client whose token is missing or has expired is told so.
+        self.check_host(caller, &credential, request)?;
         // A front end has already audited the returns and cancellations in its batches. Batches from other senders must
         // be audited here.
         let is_foreign_batch = self.0.servers_route == Some(path)
@@ -228,6 +232,15 @@ impl Gate {
             }
         }
         Ok(line)
+    }
+
+    /// Refuses a request for a foreign host name, unless it has a valid token or certificate, which no web page gets.
+    fn check_host(&self, caller: &Caller, credential: &Credential, request: &Request<Incoming>) -> Result<(), Problem> {
+        if matches!(credential, Credential::Token(_) | Credential::Certificate(_)) {
+            return Ok(());
+        }
+        let certificates = self.security().transport.credentials().filter(|_| !caller.is_plain);
+        hosts::check(&self.0.origins, certificates.map(Arc::as_ref), request)
     }
 
     /// Refuses an unencrypted connection if TLS is required, and a connection with the certificate of a retired

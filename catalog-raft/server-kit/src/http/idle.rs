@@ -4,15 +4,17 @@
 //! response that hyper has buffered, and would cut that response off.
 
 use std::{
+    future::poll_fn,
     pin::Pin,
     sync::{
-        Arc,
+        Arc, OnceLock,
         atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
     },
     task::{Context, Poll},
     time::Duration,
 };
 
+use http_api::body::budget::{Budget, Share};
 use hyper::body::{Body, Frame, SizeHint};
 use tokio::{
     sync::Notify,
@@ -49,6 +51,9 @@ struct State {
     is_write_waiting: AtomicBool,
     /// Whether anything was written to the connection since the last idle check.
     has_written: AtomicBool,
+    /// The share of the connection's longest head. It lasts as long as the connection, like the buffer that it pays
+    /// for.
+    head: OnceLock<Share>,
 }
 
 /// A guard that marks a connection as handling a request until the guard is dropped.
@@ -72,11 +77,22 @@ impl Activity {
             steps: AtomicU64::new(0),
             is_write_waiting: AtomicBool::new(false),
             has_written: AtomicBool::new(false),
+            head: OnceLock::new(),
         }))
     }
 
-    fn is_idle(&self) -> bool {
+    pub fn is_idle(&self) -> bool {
         self.0.steps.load(Relaxed).is_multiple_of(2) && !self.0.is_write_waiting.load(Relaxed)
+    }
+
+    /// A number that identifies the request that the connection waits for. `None` while it handles one.
+    pub fn awaited_request(&self) -> Option<u64> {
+        Some(self.0.steps.load(Relaxed)).filter(|steps| steps.is_multiple_of(2))
+    }
+
+    /// Takes `bytes` of `budget` for a long head. The connection is closed if other requests need them.
+    pub fn hold(&self, budget: &Budget, bytes: usize) {
+        self.0.head.get_or_init(|| budget.share()).grow_to(bytes);
     }
 
     /// From when the connection may be closed to make room for another. `None` while it is in use.
@@ -127,6 +143,7 @@ impl Activity {
             ended = connection => Some(ended),
             () = self.idle_for(limit) => None,
             () = self.displaced() => None,
+            () = poll_fn(|cx| self.0.head.get().map_or(Poll::Pending, |head| head.poll_evicted(cx))) => None,
         }
     }
 

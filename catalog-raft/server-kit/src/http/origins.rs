@@ -22,7 +22,7 @@ const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 const SEC_PURPOSE: HeaderName = HeaderName::from_static("sec-purpose");
 const PURPOSE: HeaderName = HeaderName::from_static("purpose");
 /// The maximum length of an origin or host that an error message quotes. A DNS name has at most 253 characters.
-const MAX_QUOTED: usize = 270;
+pub(super) const MAX_QUOTED: usize = 270;
 
 /// The origins and host names from which the layout allows web pages to write.
 #[derive(Debug)]
@@ -131,7 +131,12 @@ impl Origins {
 
     fn knows(&self, host: &str) -> bool {
         let name = name_of(host);
-        name.parse::<IpAddr>().is_ok() || self.names.iter().any(|known| known.eq_ignore_ascii_case(name))
+        name.parse::<IpAddr>().is_ok() || self.has_name(name)
+    }
+
+    /// Whether the layout has this host name, in a server's address or in an allowed origin.
+    pub fn has_name(&self, name: &str) -> bool {
+        self.names.iter().any(|known| known.eq_ignore_ascii_case(name))
     }
 }
 
@@ -169,7 +174,7 @@ fn host_of<'a>(uri: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
 }
 
 /// The name or address in `host:port`, without the brackets of IPv6 and the dot that may end a name.
-fn name_of(host: &str) -> &str {
+pub(super) fn name_of(host: &str) -> &str {
     let name = match host.strip_prefix('[') {
         Some(address) => address.split(']').next(),
         None => host.split(':').next(),

@@ -15,8 +15,10 @@ use hyper::{
     body::Bytes,
     rt::{Read, ReadBuf, ReadBufCursor, Write},
 };
+use hyper_util::rt::TokioIo;
+use tokio::io::{AsyncRead, AsyncWrite};
 
-use super::{idle::Activity, ids::new_id};
+use super::{heads::Head, idle::Activity, ids::new_id};
 
 /// The longest request target, in bytes: hyper's own limit.
 const MAX_TARGET: usize = 65_534;
@@ -34,6 +36,7 @@ pub(super) struct ExplainedErrors<T: Write + Unpin> {
     stream: T,
     is_tls: bool,
     activity: Activity,
+    head: Head,
     /// The unwritten rest of the response to a parse error. A connection has at most one such response, as its last.
     refusal: Option<Bytes>,
     discarded: usize,
@@ -51,8 +54,8 @@ impl<T: Write + Unpin> Drop for ExplainedErrors<T> {
 }
 
 impl<T: Write + Unpin> ExplainedErrors<T> {
-    pub fn new(stream: T, activity: Activity, is_tls: bool) -> Self {
-        Self { stream, is_tls, activity, refusal: None, discarded: 0 }
+    pub fn new(stream: T, activity: Activity, head: Head, is_tls: bool) -> Self {
+        Self { stream, is_tls, activity, head, refusal: None, discarded: 0 }
     }
 }
 
@@ -142,8 +145,9 @@ impl<T: Read + Write + Unpin> Write for ExplainedErrors<T> {
     }
 }
 
-impl<T: Read + Write + Unpin> Read for ExplainedErrors<T> {
+impl<S: AsyncRead + AsyncWrite + Unpin> Read for ExplainedErrors<TokioIo<S>> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: ReadBufCursor<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_read(cx, bytes)
+        let Self { stream, activity, head, .. } = &mut *self;
+        head.poll_read(stream.inner_mut(), activity, cx, bytes)
     }
 }

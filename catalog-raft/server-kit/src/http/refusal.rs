@@ -36,6 +36,7 @@ pub(super) fn answer(path: &str, problem: &Problem, message: &str) -> Response<F
 /// response. Does nothing if the client sent `Expect`, since that client waits for permission before it sends a body.
 pub(super) async fn read_body(request: Request<Incoming>, time_limit: Duration) {
     if !request.headers().contains_key(EXPECT) {
-        let _ = timeout(time_limit, Limited::new(request.into_body(), MAX_BODY).collect()).await;
+        let mut body = Limited::new(request.into_body(), MAX_BODY);
+        let _ = timeout(time_limit, async { while let Some(Ok(_)) = body.frame().await {} }).await;
     }
 }

@@ -240,7 +240,7 @@ async fn a_client_that_stops_reading_is_disconnected_and_a_slow_one_is_not() {
     let (mut client, server) = tokio::io::duplex(1024);
     let activity = Activity::new();
     let service = service_fn(async |_| Ok::<_, Infallible>(Response::new("a".repeat(1 << 20))));
-    let stream = ExplainedErrors::new(TokioIo::new(server), activity.clone(), false);
+    let stream = ExplainedErrors::new(TokioIo::new(server), activity.clone(), Head::new(Budget::default()), false);
     let serving = async {
         assert!(activity.drive(http1::Builder::new().serve_connection(stream, service), TIMEOUT).await.is_none());
         Instant::now()
@@ -261,4 +261,53 @@ async fn a_client_that_stops_reading_is_disconnected_and_a_slow_one_is_not() {
 fn connections_get_half_of_a_memory_limit() {
     assert_eq!(memory_limit(Some(Usage { used: 20 << 20, limit: 256 << 20 })), 4096);
     assert_eq!(memory_limit(None), usize::MAX);
+}
+
+/// Serves one connection in memory, which stays open for ever while it is idle.
+fn connection(budget: &Budget) -> (tokio::io::DuplexStream, tokio::task::JoinHandle<()>) {
+    let (client, server) = tokio::io::duplex(1 << 20);
+    let activity = Activity::new();
+    let stream = ExplainedErrors::new(TokioIo::new(server), activity.clone(), Head::new(budget.clone()), false);
+    let serving = tokio::spawn(async move {
+        let service = service_fn(|_| {
+            drop(activity.begin_answer());
+            std::future::ready(Ok::<_, Infallible>(Response::new(String::new())))
+        });
+        activity.drive(http1::Builder::new().serve_connection(stream, service), TIMEOUT * 1_000).await;
+    });
+    (client, serving)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_begun_head_has_a_short_deadline_and_an_idle_connection_has_not() {
+    let (mut client, serving) = connection(&Budget::default());
+    for part in ["GET / HTTP/1.1\r\n", "host: x\r\n\r\n"] {
+        client.write_all(part.as_bytes()).await.expect("it is open");
+        sleep(heads::HEAD_TIMEOUT / 2).await;
+    }
+    sleep(heads::HEAD_TIMEOUT * 5).await;
+    for _ in 0..3 {
+        assert!(!serving.is_finished());
+        client.write_all(b"G").await.expect("it is open");
+        sleep(heads::HEAD_TIMEOUT * 2 / 5).await;
+    }
+    assert!(serving.is_finished());
+}
+
+#[tokio::test(start_paused = true)]
+async fn long_heads_share_a_budget_whether_they_end_or_not() {
+    for end in ["", "\r\n\r\n"] {
+        let budget = Budget::default();
+        let long = format!("GET / HTTP/1.1\r\nx-long: {}{end}", "a".repeat(400 << 10));
+        let mut open = Vec::new();
+        for head in ["GET / HT"].into_iter().chain([long.as_str(); 100]) {
+            let (mut client, serving) = connection(&budget);
+            client.write_all(head.as_bytes()).await.expect("it is open");
+            open.push((client, serving));
+            sleep(Duration::from_millis(1)).await;
+        }
+        let closed = Vec::from_iter(open.iter().map(|(_, serving)| serving.is_finished()));
+        let kept = closed.iter().filter(|is_closed| !**is_closed).count();
+        assert!(!closed[0] && closed[1] && !closed[100] && kept * long.len() < 32 << 20, "{closed:?}");
+    }
 }
