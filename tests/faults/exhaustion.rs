@@ -223,6 +223,34 @@ async fn servers_that_cannot_start_threads_say_so_and_the_leader_is_replaced() {
     cluster.wait_equal_hashes().await;
 }
 
+/// tokio panics if it has no thread for blocking work, and cannot start one.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn servers_that_were_idle_go_on_when_threads_are_back() {
+    let cluster = TestCluster::start("no-threads-idle", Options::single().secure()).await;
+    let shop = Shop::new(&cluster);
+    // By default, tokio ends a blocking thread that has been idle for ten seconds.
+    sleep(Duration::from_secs(12)).await;
+    let replica = cluster.cluster.pid("catalog-1");
+    let Some(limit) = ProcessLimit::reached_by(&cluster, &["catalog-1", "frontend-1"]) else {
+        return tests::skip("no control group with a limit on processes can be made here");
+    };
+    shop.order_with_retries("meanwhile", 1).await;
+    for node in ["catalog-1", "frontend-1"] {
+        shop.get_at(node, "/metrics").await.expect(200);
+        cluster.wait_for_log(node, "cannot start threads").await;
+    }
+    drop(limit);
+    eventually("the front end checks its peers", || async {
+        let metrics = shop.get("/metrics").await.text();
+        ensure!(metrics.contains("frontend_peer_reachable{peer=\"order-1\"} 1"), "{}", cluster.log("frontend-1"));
+        Ok(())
+    })
+    .await;
+    shop.order_with_retries("afterwards", 1).await;
+    assert_eq!(cluster.cluster.pid("catalog-1"), replica);
+    assert!(!cluster.log("frontend-1").contains("panicked"));
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_with_too_few_threads_to_start_names_the_limit() {
     let cluster = TestCluster::prepare("few-threads", &Options::single()).await;

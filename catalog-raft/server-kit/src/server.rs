@@ -11,7 +11,7 @@ mod outside;
 mod spans;
 mod systemd;
 
-use std::{path::PathBuf, process::ExitCode};
+use std::{path::PathBuf, process::ExitCode, time::Duration};
 
 use clap::CommandFactory;
 use cluster_config::Layout;
@@ -100,7 +100,7 @@ pub fn runtime(layout: &Layout) -> std::io::Result<Runtime> {
     match threads(layout) {
         // Avoid the multi-threaded runtime for one thread: its local queue holds 256 tasks, and with more busy clients
         // than that, some would wait while others are served several times.
-        1 => Builder::new_current_thread().enable_all().build(),
+        1 => build(&mut Builder::new_current_thread()),
         _ => blocking_runtime(layout),
     }
 }
@@ -108,7 +108,15 @@ pub fn runtime(layout: &Layout) -> std::io::Result<Runtime> {
 /// Builds a multi-threaded Tokio runtime for a server whose tasks may block: another thread then takes over the blocked
 /// thread's tasks.
 pub fn blocking_runtime(layout: &Layout) -> std::io::Result<Runtime> {
-    Builder::new_multi_thread().worker_threads(threads(layout)).enable_all().build()
+    build(Builder::new_multi_thread().worker_threads(threads(layout)))
+}
+
+/// Builds a runtime that always has a thread for blocking work. Without one, `spawn_blocking` and `block_in_place`
+/// panic when the process cannot start threads. With one, the work waits for its turn.
+fn build(builder: &mut Builder) -> std::io::Result<Runtime> {
+    let runtime = builder.enable_all().thread_keep_alive(Duration::MAX).build()?;
+    runtime.spawn_blocking(|| ());
+    Ok(runtime)
 }
 
 fn threads(layout: &Layout) -> usize {
