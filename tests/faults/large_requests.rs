@@ -40,8 +40,9 @@ fn bodies() -> Vec<(Method, &'static str, String)> {
     ];
     let lines = |count| format!(r#""lines":[{}]"#, times(count, r#"{"item_number":999,"quantity":1}"#));
     let orders = [times(300, &format!("{{{}}}", lines(100))), times(80_000, r#"{"lines":[]}"#)];
-    let mut all =
-        Vec::from_iter(items.map(|rows| (Method::POST, "/v1/items:batch", format!(r#"{{"items":[{rows}]}}"#))));
+    let mut all = Vec::from_iter(
+        items.map(|rows| (Method::POST, "/v1/items:batch", format!(r#"{{"existing":"update","items":[{rows}]}}"#))),
+    );
     all.extend(orders.map(|rows| (Method::POST, "/v1/orders:batch", format!(r#"{{"orders":[{rows}]}}"#))));
     for count in [1_000, 340_000] {
         all.push((Method::POST, "/v1/stock:batch", format!(r#"{{"counts":[{}]}}"#, times(count, "{}"))));
