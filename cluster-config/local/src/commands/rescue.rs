@@ -36,6 +36,8 @@ use crate::probe;
 
 /// The name of the plan's file once the restore is staged.
 const STAGED: &str = "staged";
+/// The staged backup in the first replica's folder. The replica removes it only after all replicas have their folders.
+const STAGED_BACKUP: &str = "restore.backup";
 /// How long to wait for the rescue lock, which a program started by a killed rescue may still hold.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -77,8 +79,8 @@ pub async fn rescue(mut cluster: Cluster, from: Option<&Path>, is_forced: bool) 
     if let Some(Unfinished { plan, .. }) = rescue::read_plan(&folder.join(STAGED))? {
         // Starting a replica whose disk was lost since would give it an empty folder.
         let has_disks = cluster.layout.catalogs.iter().all(|node| has_database(&cluster, &node.name));
-        if has_disks || is_still_staged(&cluster, &program)? {
-            match finish(&cluster, &program, from, &plan).await? {
+        if has_disks || is_still_staged(&cluster) {
+            match finish(&cluster, from, &plan).await? {
                 Ok(()) => return Ok(()),
                 Err(error) => say!("the store of an earlier rescue has failed too, so a new rescue begins: {error:#}"),
             }
@@ -95,22 +97,17 @@ pub async fn rescue(mut cluster: Cluster, from: Option<&Path>, is_forced: bool) 
         None => prepare(&cluster, &program, &folder, is_forced).await?,
     };
     stage(&mut cluster, &program, &folder, &unfinished)?;
-    finish(&cluster, &program, from, &unfinished.plan).await?.context("the store is restored, but does not serve")
+    finish(&cluster, from, &unfinished.plan).await?.context("the store is restored, but does not serve")
 }
 
 /// Starts the staged store, and reopens it if `plan` allows that. After an outer error, the next run continues here. An
 /// inner error means that the restored store has existed and has failed, so the next rescue must start over.
-async fn finish(
-    cluster: &Cluster,
-    program: &Program,
-    from: Option<&Path>,
-    plan: &Plan,
-) -> anyhow::Result<anyhow::Result<()>> {
+async fn finish(cluster: &Cluster, from: Option<&Path>, plan: &Plan) -> anyhow::Result<anyhow::Result<()>> {
     let again = || format!("the rescue is not finished: run {TOOL} rescue again");
     if let Err(error) = up::up(cluster, from, false).await {
         let servers = probe::Survey::of(cluster).await.sightings;
         let has_failed = servers.iter().any(|server| server.is_replica() && matches!(server.state(), HALTED | DOWN));
-        if !has_failed || serves(&servers) || is_still_staged(cluster, program)? {
+        if !has_failed || serves(&servers) || is_still_staged(cluster) {
             return Err(error.context(again()));
         }
         forget_if_staged(&cluster.run_dir)?;
@@ -127,10 +124,8 @@ async fn finish(
 }
 
 /// Whether the first replica has yet to start the store from the staged backup.
-fn is_still_staged(cluster: &Cluster, program: &Program) -> anyhow::Result<bool> {
-    let founder = cluster.layout.catalogs.iter().min_by_key(|node| node.id).context("the layout has no catalogs")?;
-    let inspected = program.command()?.arg("--inspect").arg(cluster.run_dir.join(&founder.name)).output();
-    Ok(inspected.context("cannot run catalog-raft")?.stdout.trim_ascii() == b"Staged")
+fn is_still_staged(cluster: &Cluster) -> bool {
+    cluster.layout.catalogs.iter().any(|node| cluster.run_dir.join(&node.name).join(STAGED_BACKUP).exists())
 }
 
 /// Removes the rescue's folder if its backup is already staged, which means that only starting the servers remained.
