@@ -313,6 +313,7 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
             };
             if code == ExitCode::SUCCESS {
                 commands::rescue::forget_if_staged(run_dir)?;
+                commands::status::print_if_closed(&run_folder::create(config, run_dir)?).await;
             }
             return Ok(code);
         }

@@ -11,7 +11,10 @@ use local_cluster::{
 };
 use server_kit::{say, table::table};
 
-use super::serving::{Progress, TIMEOUT};
+use super::{
+    serving::{Progress, TIMEOUT},
+    status,
+};
 use crate::probe;
 
 const POLL: Duration = Duration::from_millis(100);
@@ -30,6 +33,7 @@ pub async fn up(compose: &Compose) -> anyhow::Result<()> {
     for front_end in &cluster.layout.frontends {
         say!("open {}://{}/", cluster.layout.scheme(), front_end.address);
     }
+    status::print_if_closed(&cluster).await;
     Ok(())
 }
 
