@@ -11,7 +11,7 @@ use zip::{ZipWriter, write::SimpleFileOptions};
 
 use crate::{Run, fake_store::FakeStore, questions::euro_store, run};
 
-const PROMPTS: [&str; 4] = ["[y/n] ", "[y/n]\r\n", "or n to stop: ", "your answer: "];
+const PROMPTS: [&str; 5] = ["[y/N]\r\n", "[y/n] ", "[y/n]\r\n", "or n to stop: ", "your answer: "];
 
 /// A store that sells in euros, and a folder with the file `items`.
 pub struct Desk {
