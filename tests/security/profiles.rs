@@ -1,6 +1,6 @@
-//! Who may list items that are not on sale, and the audit lines of SKUs, attributes and the shop's settings.
+//! Who may list and read items that are not on sale, and the audit lines of SKUs, attributes and the shop's settings.
 
-use serde_json::json;
+use serde_json::{Value, json};
 use tests::{Options, TestCluster};
 
 use crate::{
@@ -54,6 +54,55 @@ async fn items_off_sale_are_listed_only_with_read_and_changes_are_audited() {
         assert_eq!(list("on_sale=true&on_sale=any", &window).await, 403);
         assert_eq!(list("on_sale=true&sku=A", &window).await, 200);
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn customers_see_only_what_a_basket_needs_of_an_item_off_sale() {
+    let cluster = TestCluster::start("draft-rights", Options::single().secure()).await;
+    let http = client(&cluster);
+    let office = token(&cluster, "office", &["--can", "read,edit"]).await;
+    let stockroom = token(&cluster, "stockroom", &["--can", "browse,stock"]).await;
+    let window = token(&cluster, "window", &["--can", "browse,buy"]).await;
+    let draft = json!({
+        "item_number": 8, "title": "Mug", "topic": "Cups", "cost": 5, "quantity": 3, "sku": "A", "on_sale": false,
+        "options": {"Size": "L"}, "barcode": "hidden", "product": "hidden", "source_id": "hidden",
+        "attributes": {"note": "hidden"}, "opens_at": "2099-12-01T09:00:00Z", "per_customer": 2,
+    });
+    assert_eq!(status(http.post(cluster.front() + "/v1/items").bearer_auth(&office).json(&draft)).await, 201);
+    for (node, path, secret) in [
+        ("frontend-1", "8", "hidden"),
+        ("frontend-1", "sku:A", "hidden"),
+        ("frontend-1", "8/stock", "per_customer"),
+        ("frontend-1", "sku:A/stock", "per_customer"),
+        ("frontend-1", "8/waiting-list", "2099-"),
+        ("frontend-1", "sku:A/waiting-list", "2099-"),
+        ("catalog-1", "8", "hidden"),
+        ("catalog-1", "8/waiting-list", "2099-"),
+    ] {
+        let get = || http.get(format!("{}/v1/items/{path}", cluster.url(node)));
+        // Staff and customers take turns, so each reads from a cache that the other has used.
+        for (staff, customer) in [(&office, Some(&window)), (&stockroom, None)] {
+            let full = get().bearer_auth(staff).send().await.unwrap();
+            let tag = full.headers().get("etag").cloned();
+            assert!(full.text().await.unwrap().contains(secret), "{path} at {node}");
+
+            let request = customer.iter().fold(get(), |request, token| request.bearer_auth(token));
+            let request = tag.iter().fold(request, |request, tag| request.header("if-none-match", tag));
+            let reduced = request.send().await.unwrap();
+            assert_eq!(reduced.status(), 200, "{path} at {node}");
+            assert_eq!(reduced.headers()["cache-control"], "no-store", "{path} at {node}");
+            assert!(!reduced.text().await.unwrap().contains(secret), "{path} at {node}");
+        }
+    }
+    let read = || async { http.get(cluster.front() + "/v1/items/8").send().await.unwrap().json::<Value>().await };
+    let item = read().await.unwrap();
+    let basket = json!({
+        "item_number": 8, "title": "Mug", "topic": "Cups", "cost": 5, "quantity": 3, "sku": "A", "on_sale": false,
+        "options": {"Size": "L"}, "revision": item["revision"],
+    });
+    assert_eq!(item, basket);
+    cluster.ctl(&["change", "8", "--on-sale", "yes"]).await;
+    assert_eq!(read().await.unwrap()["attributes"], draft["attributes"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -118,6 +118,8 @@ pub struct Lacks {
     pub read: bool,
     /// True if the sender has neither `read` nor `buy`, and therefore may not read orders.
     pub read_and_buy: bool,
+    /// True if the sender has neither `read` nor `stock`, and therefore sees little of items that are not on sale.
+    pub read_and_stock: bool,
 }
 
 /// A closure that serializes the body of one page of a list.

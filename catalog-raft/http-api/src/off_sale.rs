@@ -56,7 +56,7 @@ pub(crate) async fn conceal<T: Serialize + DeserializeOwned>(
     response: Response,
     reduce: fn(T) -> T,
 ) -> Handled {
-    if !call.lacks.read || response.extensions().get::<OffSale>().is_none() {
+    if !call.lacks.read_and_stock || response.extensions().get::<OffSale>().is_none() {
         return Ok(response);
     }
     let (mut head, body) = response.into_parts();

@@ -217,7 +217,8 @@ impl Gate {
             if path == ACCESS_PATH {
                 request.extensions_mut().insert(credential.permissions(tokens));
             } else if is_audited
-                || (matches!(access, Access::Buy | Access::ReadById) && self.0.servers_route != Some(path))
+                || (matches!(access, Access::Browse | Access::Buy | Access::ReadById)
+                    && self.0.servers_route != Some(path))
             {
                 let lacks = |right| !credential.may(right) && !tokens.anyone_may(right);
                 let author = Author { name: credential.author(), lacks_read: lacks(Right::Read), enters_lost: false };
@@ -228,6 +229,7 @@ impl Gate {
                     price: lacks(Right::Price),
                     read: lacks(Right::Read),
                     read_and_buy,
+                    read_and_stock: lacks(Right::Read) && lacks(Right::Stock),
                 });
             }
         }
