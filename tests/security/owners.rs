@@ -76,7 +76,7 @@ async fn a_till_reaches_only_its_own_orders_and_holds() {
     assert_eq!(results["orders"][0]["status"], 403);
 
     // The order server replaces what a client claims about itself in a binary batch.
-    let cancellation = Action::Cancel(Cancellation::new(placed["id"].as_str().unwrap().parse().unwrap()));
+    let cancellation = Action::Cancel(Cancellation::new(CommandId::from_key("receipt-42").unwrap()));
     let mut command =
         Command::new(CommandId::new(), KeyOrigin::Made, placed["revision"].as_u64().unwrap(), cancellation);
     command.by = Some("token:operator".into());

@@ -9,14 +9,13 @@ use catalog_model::{
 use money::Currency;
 
 use crate::{
-    body::{self, MAX_BATCH_BODY, optional_text},
+    body::{self, MAX_BATCH_BODY, lists::too_many_lines, optional_text},
     json::{self, Integer},
     line_ids,
     locations::{parse_code, sourcing},
     path,
     problem::{Problem, bad_request},
     refusals::INVALID_ORDER,
-    selling::too_many_lines,
 };
 
 /// Checks the code of a channel.

@@ -21,7 +21,7 @@ pub use self::{
 };
 pub(crate) use self::{
     lines::unpriced_lines,
-    parse::{check_missing, parse_optional, too_many_lines},
+    parse::{check_missing, parse_optional},
 };
 use crate::{line_ids, problem::Problem, refusals::INVALID_ORDER};
 

@@ -10,11 +10,11 @@ use catalog_model::{
 };
 
 use crate::{
-    body::{self, MAX_BODY, optional_text},
+    body::{self, MAX_BODY, lists::too_many_lines, optional_text},
     json,
     locations::{optional_code, parse_code},
     problem::{Problem, invalid},
-    selling::{check_missing, parse_optional, too_many_lines, unpriced_lines},
+    selling::{check_missing, parse_optional, unpriced_lines},
 };
 
 pub fn parse_shipment(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {

@@ -321,6 +321,8 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
             let cluster = run_folder::create(config, run_dir)?;
             let from = programs::folder(from.as_deref(), run_dir)?;
             commands::restore::restore(&cluster, &from, backup)?;
+            // A repeated rescue would otherwise take this store for its own, and reopen it.
+            commands::rescue::forget_if_staged(&cluster.run_dir)?;
         }
         Command::Rescue { force, from, package } => match named() {
             Ok(cluster) if !cluster.is_installed && package.is_none() => {

@@ -6,7 +6,7 @@ use catalog_model::levels::OLDEST_LIVE_LEVEL;
 use local_cluster::launch::ARCHIVER;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tests::{Options, Request, TestCluster, archive::TestArchive, eventually, release::NEWEST, shop::Shop};
+use tests::{Options, Request, TestCluster, archive::TestArchive, release::NEWEST, shop::Shop};
 
 use super::{
     channels::{LineIds, assert_old_report_continues},

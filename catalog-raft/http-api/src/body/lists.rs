@@ -6,6 +6,8 @@
 
 use std::fmt;
 
+use crate::{problem::Problem, refusals::INVALID_ORDER};
+
 /// The most entries in a field of the body itself: the rows of a batch.
 const MAX_OUTER: usize = 1_000;
 /// The most entries of any list or map further inside: a change that sets 100 attributes, and removes 100 others.
@@ -22,6 +24,15 @@ pub(crate) struct TooLong<'a> {
     pub row: Option<usize>,
     /// The offset of the comma before the first entry past the limit.
     pub offset: usize,
+}
+
+/// The error for a list that is too long to deserialize, in a request about orders.
+pub(crate) fn too_many_lines(list: TooLong<'_>) -> Problem {
+    let problem = INVALID_ORDER.because(list.to_string());
+    match list.row {
+        Some(index) if list.field == "orders" => problem.of_order(index),
+        _ => problem,
+    }
 }
 
 impl fmt::Display for TooLong<'_> {

@@ -18,7 +18,7 @@ use super::{
     lines::{purchase, set_returned_lines},
 };
 use crate::{
-    body::{self, MAX_BATCH_BODY, MAX_BODY, lists::TooLong},
+    body::{self, MAX_BATCH_BODY, MAX_BODY, lists::too_many_lines},
     items::parse_content_type,
     json::{self, Integer},
     key::Key,
@@ -154,15 +154,6 @@ pub fn parse_cancellation(order: OrderId, body: &[u8]) -> Result<Action, Problem
 fn parse<T: DeserializeOwned>(what: &str, content_type: Option<&str>, body: &[u8]) -> Result<T, Problem> {
     parse_content_type(content_type)?;
     body::parse_with(what, MAX_BODY, body, too_many_lines)
-}
-
-/// The error for a list that is too long to deserialize, in a request about orders.
-pub(crate) fn too_many_lines(list: TooLong<'_>) -> Problem {
-    let problem = invalid(list.to_string());
-    match list.row {
-        Some(index) if list.field == "orders" => problem.of_order(index),
-        _ => problem,
-    }
 }
 
 pub(crate) fn parse_optional<T: DeserializeOwned + Default>(

@@ -6,16 +6,14 @@ use anyhow::{Context, ensure};
 use cluster_config::hint::TOOL;
 use local_cluster::{launch::Cluster, run_folder};
 
-use super::{down, rescue};
+use super::down;
 
 /// Verifies `backup` and stages it in the folder of the first replica, which starts the new Raft group.
 pub fn restore(cluster: &Cluster, from: &Path, backup: &Path) -> anyhow::Result<()> {
     if let Some(node) = down::running_in(&cluster.run_dir) {
         anyhow::bail!("{node} runs: stop all servers first with {TOOL} down");
     }
-    stage(cluster, Command::new(from.join("catalog-raft")), backup)?;
-    // A repeated rescue would otherwise take this store for its own, and reopen it.
-    rescue::forget_if_staged(&cluster.run_dir)
+    stage(cluster, Command::new(from.join("catalog-raft")), backup)
 }
 
 /// Stages `backup` for the replica with the lowest id, by running `program`, which is `catalog-raft`.

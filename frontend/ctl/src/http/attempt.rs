@@ -11,7 +11,7 @@ use rustls::{
 };
 use serde::de::DeserializeOwned;
 
-use super::{Client, request::StoreRequest};
+use super::{Client, client::cause, request::StoreRequest};
 use crate::{failure::Failure, problem::Problem};
 
 #[derive(Debug, Clone)]
@@ -126,16 +126,4 @@ pub fn distrust(front: &str, error: &reqwest::Error) -> Option<String> {
         _ => return None,
     };
     Some(format!("{front} is not trusted ({}): {advice}", cause(error)))
-}
-
-/// Returns the text of the innermost error, because the outer errors only say that a request failed.
-pub(super) fn cause(error: &reqwest::Error) -> String {
-    if error.is_timeout() {
-        return "timed out".to_owned();
-    }
-    let mut inner: &dyn std::error::Error = error;
-    while let Some(source) = inner.source() {
-        inner = source;
-    }
-    inner.to_string()
 }

@@ -8,7 +8,6 @@ use reqwest::{
     redirect, retry,
 };
 
-use super::attempt::cause;
 use crate::{access::is_exposed, failure::Failure, find::Cluster};
 
 /// Time limit for opening a connection.
@@ -62,6 +61,18 @@ impl Client {
             _ => request,
         }
     }
+}
+
+/// Returns the text of the innermost error, because the outer errors only say that a request failed.
+pub(super) fn cause(error: &reqwest::Error) -> String {
+    if error.is_timeout() {
+        return "timed out".to_owned();
+    }
+    let mut inner: &dyn std::error::Error = error;
+    while let Some(source) = inner.source() {
+        inner = source;
+    }
+    inner.to_string()
 }
 
 #[cfg(test)]
