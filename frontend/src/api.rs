@@ -100,7 +100,8 @@ pub fn cached_reply(front: &Front, request: &Request) -> Option<Reply> {
 
 fn hit(front: &Front, key: &CacheKey) -> Option<Reply> {
     let CachedValue::Response(response) = front.state().lookup(key, 0)? else { return None };
-    Some(reply::cached_response(&response, front.cache_status.of(Source::Hit)))
+    // Only the route reduces an item that is not on sale for customers.
+    response.off_sale.is_none().then(|| reply::cached_response(&response, front.cache_status.of(Source::Hit)))
 }
 
 /// The cache key for a query of `GET /v1/items`. Returns `None` if the query is invalid, or has a parameter that the
