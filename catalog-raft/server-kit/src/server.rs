@@ -100,9 +100,14 @@ pub fn runtime(layout: &Layout) -> std::io::Result<Runtime> {
     match threads(layout) {
         // Avoid the multi-threaded runtime for one thread: its local queue holds 256 tasks, and with more busy clients
         // than that, some would wait while others are served several times.
-        1 => build(&mut Builder::new_current_thread()),
+        1 => single_threaded_runtime(),
         _ => blocking_runtime(layout),
     }
+}
+
+/// Builds a Tokio runtime that runs all tasks on the calling thread.
+pub fn single_threaded_runtime() -> std::io::Result<Runtime> {
+    build(&mut Builder::new_current_thread())
 }
 
 /// Builds a multi-threaded Tokio runtime for a server whose tasks may block: another thread then takes over the blocked
