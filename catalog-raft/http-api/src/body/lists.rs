@@ -12,7 +12,7 @@ use crate::{problem::Problem, refusals::INVALID_ORDER};
 const MAX_OUTER: usize = 1_000;
 /// The most entries of any list or map further inside: a change that sets 100 attributes, and removes 100 others.
 const MAX_INNER: usize = 200;
-/// The deepest nesting that is scanned. No request is nested as deeply, so deserialization fails there.
+/// The deepest nesting whose lists are counted one by one. No request is nested as deeply.
 const MAX_DEPTH: usize = 16;
 
 /// A list or map with too many entries.
@@ -69,10 +69,13 @@ pub(crate) fn first_too_long(body: &[u8]) -> Option<TooLong<'_>> {
             }
             b'[' | b'{' => {
                 depth += 1;
-                *commas.get_mut(depth)? = 0;
+                if let Some(count) = commas.get_mut(depth) {
+                    *count = 0;
+                }
             }
             b']' | b'}' => depth = depth.checked_sub(1)?,
             b',' if depth > 1 => {
+                let depth = depth.min(MAX_DEPTH);
                 commas[depth] += 1;
                 let row = (depth > 2).then_some(commas[2]);
                 if commas[depth] >= row.map_or(MAX_OUTER, |_| MAX_INNER) {
@@ -116,6 +119,13 @@ mod tests {
         let nested = |count| json!({"rows": [map(MAX_INNER), {"deeper": {"map": map(count)}}]});
         assert_eq!(found(&nested(MAX_INNER)), None);
         assert_eq!(found(&nested(MAX_INNER + 1)), Some(("rows".into(), Some(1))));
+    }
+
+    #[test]
+    fn deep_nesting_hides_no_list() {
+        let nest = |inner| (0..2 * MAX_DEPTH).fold(inner, |inner, _| json!([inner]));
+        assert_eq!(found(&json!({"a": nest(json!(0)), "b": vec![0; 1_001]})), Some(("b".into(), None)));
+        assert_eq!(found(&json!({"a": nest(json!(vec![0; 1_001]))})), Some(("a".into(), Some(0))));
     }
 
     #[test]
