@@ -109,7 +109,7 @@ async fn units_that_were_sold_after_the_backup_go_to_nobody_else() {
     let lost = last_cursor().await;
 
     restore("early.backup").await;
-    sh(cluster, "catalogctl buy 8 --customer x", 1, "closed").await;
+    sh(cluster, "catalogctl buy 8 --customer x", 3, "closed").await;
     assert_eq!(resume_after(&lost).await, last_cursor().await);
     sh(cluster, &format!("catalogctl buy --hold {first} --ahead --lost"), 0, "").await;
     sh(cluster, &format!("catalogctl buy 8 --customer {second} --ahead --lost"), 0, "").await;

@@ -100,6 +100,7 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
         ("`sku`; `product`", ["MAX_SKUS", "MAX_PRODUCTS"].map(|name| value(API, "items/query", name)).into()),
         ("a search", vec![model("words", "MAX_QUERY"), model("words", "MAX_QUERY_WORDS")]),
         ("rows scanned", vec![value(RULES, "reports", "page")]),
+        ("a page of holds", vec![value(RULES, "holds/page", "PAGE_BYTES")]),
         ("holds scanned", vec![value(RULES, "holds/page", "MAX_SCAN")]),
         ("short shelves", vec![value(RULES, "reports/waiting_orders", "MAX_SOUGHT_SHELVES")]),
         ("connections |", connections),

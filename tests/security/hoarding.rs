@@ -39,19 +39,19 @@ async fn read_sees_who_holds_and_only_edit_releases_by_token() {
     document(hold("frontend-1", "more", 50), &partner).await;
     document(hold("frontend-1", "bob", 2), &web).await;
     for node in ["frontend-1", "order-1"] {
-        let url = cluster.url(node) + "/v1/holds/ada";
+        let url = cluster.url(node) + "/v1/holds/all";
         assert_eq!(document(http.get(&url), &partner).await.get("by"), None);
         assert_eq!(document(http.patch(&url).json(&json!({"seconds": 900})), &partner).await.get("by"), None);
-        assert_eq!(document(http.get(&url), &web).await["by"], "web");
+        assert_eq!(document(http.get(&url), &web).await["by"], "partner");
     }
-    let extension = Action::ExtendHold { hold: CommandId::from_key("ada").unwrap(), seconds: 900 };
+    let extension = Action::ExtendHold { hold: CommandId::from_key("all").unwrap(), seconds: 900 };
     let revision = read("/v1/holds").await["revision"].as_u64().unwrap();
     let command = Command::new(CommandId::new(), KeyOrigin::Made, revision, extension);
     let batch = encode_batch(&PlaceBatch { commands: vec![&command], wait_ms: 60_000 });
     let request =
         http.post(cluster.url("order-1") + BATCH_PATH).header(LEVEL_HEADER, NEWEST_LEVEL.to_string()).body(batch);
     let binary = request.bearer_auth(&partner).send().await.unwrap().text().await.unwrap();
-    assert!(binary.contains("ada") && !binary.contains("web"), "{binary:?}");
+    assert!(binary.contains("all") && !binary.contains("partner"), "{binary:?}");
 
     let first = json!({"by": "partner", "holds": 1, "units": 99, "places": 1});
     assert_eq!(read("/v1/holds:summary").await["holders"][0], first);

@@ -23,8 +23,7 @@ async fn document(request: RequestBuilder) -> Value {
 async fn a_till_reaches_only_its_own_orders_and_holds() {
     let cluster = TestCluster::start("owners", Options::single().secure()).await;
     let http = client(&cluster);
-    // A token that is named like a certificate owns its orders too.
-    let owner = token(&cluster, "operator", &["--can", "buy"]).await;
+    let owner = token(&cluster, "till1", &["--can", "buy"]).await;
     let other = token(&cluster, "till2", &["--can", "buy,price"]).await;
     let reader = token(&cluster, "office", &["--can", "read"]).await;
     let front = cluster.front();
@@ -79,7 +78,7 @@ async fn a_till_reaches_only_its_own_orders_and_holds() {
     let cancellation = Action::Cancel(Cancellation::new(CommandId::from_key("receipt-42").unwrap()));
     let mut command =
         Command::new(CommandId::new(), KeyOrigin::Made, placed["revision"].as_u64().unwrap(), cancellation);
-    command.by = Some("token:operator".into());
+    command.by = Some("till1".into());
     let body = encode_batch(&PlaceBatch { commands: vec![&command], wait_ms: 60_000 });
     let binary =
         http.post(cluster.url("order-1") + BATCH_PATH).header(LEVEL_HEADER, NEWEST_LEVEL.to_string()).body(body);

@@ -1,7 +1,5 @@
 //! Which API token owns an order or a hold. The rules decide by these functions, so their results must never change.
 
-use std::sync::Arc;
-
 /// The suffix that a rotation adds to the name of the token that it replaces.
 pub const OLD: &str = ".old";
 
@@ -16,16 +14,11 @@ pub fn is_foreign(owned_by: Option<&str>, by: Option<&str>) -> bool {
     owned_by.is_some() && owned_by != owner(by)
 }
 
-/// The author to record for the token `name`. A token that is named like a certificate gets a prefix, because its
-/// orders would otherwise have no owner.
-pub fn author_of_token(name: &str) -> Arc<str> {
-    if owner(Some(name)).is_some() { name.into() } else { format!("token:{name}").into() }
-}
-
+/// Whether `name` is that of a certificate that can write. No token may have such a name.
 fn is_certificate(name: &str) -> bool {
     let is_server =
         |(role, id): (&str, &str)| ["catalog", "order", "frontend"].contains(&role) && id.parse::<u64>().is_ok();
-    ["operator", "archiver"].contains(&name) || name.split_once('-').is_some_and(is_server)
+    name == "operator" || name.split_once('-').is_some_and(is_server)
 }
 
 #[cfg(test)]
@@ -33,10 +26,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_token_is_an_owner_whatever_its_name_and_no_certificate_is() {
-        for name in ["till-1", "order-desk", "operator", "order-1", "frontend-22"] {
-            let rotated = author_of_token(&format!("{name}{OLD}"));
-            assert_eq!(owner(Some(&rotated)), Some(&*author_of_token(name)), "{name}");
+    fn a_token_is_an_owner_across_a_rotation_and_no_certificate_is() {
+        for name in ["till-1", "order-desk", "archiver"] {
+            assert_eq!([owner(Some(name)), owner(Some(&format!("{name}{OLD}")))], [Some(name); 2]);
         }
         for by in [None, Some("operator"), Some("catalog-2"), Some("order-1"), Some("frontend-22")] {
             assert_eq!(owner(by), None);

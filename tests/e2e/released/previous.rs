@@ -365,7 +365,7 @@ pub(super) async fn assert_recorded_responses(cluster: &TestCluster, release: Re
     let ids: Vec<_> = ledger.iter().map(|order| order["id"].as_str().expect("an id")).collect();
     assert_eq!(sha256(ids.join("\n").as_bytes()), expected.order_ids_sha256);
     let export = format!("{}/export.csv", cluster.cluster.run_dir.display());
-    cluster.ctl(&["export", &export]).await;
+    cluster.ctl(&["export", "--raw", &export]).await;
     let released = rows(&release.file("items.csv"));
     let mut exported = rows(&export);
     // Later releases may add columns at the end.

@@ -235,6 +235,7 @@ mod tests {
             "may_presume",
             "states_restock",
             "keep_prices",
+            "reopen",
             "Return.shipped",
             "CountStock.rows.tracked",
             "ChangeShipment.restock",

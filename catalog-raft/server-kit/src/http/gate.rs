@@ -221,7 +221,7 @@ impl Gate {
                     && self.0.servers_route != Some(path))
             {
                 let lacks = |right| !credential.may(right) && !tokens.anyone_may(right);
-                let author = Author { name: credential.author(), lacks_read: lacks(Right::Read), enters_lost: false };
+                let author = Author { name: credential.name(), lacks_read: lacks(Right::Read), enters_lost: false };
                 request.extensions_mut().insert(author);
                 let read_and_buy = lacks(Right::Buy) && lacks(Right::Read);
                 request.extensions_mut().insert(Lacks {

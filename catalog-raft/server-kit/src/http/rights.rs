@@ -2,7 +2,6 @@
 
 use std::{net::SocketAddr, sync::Arc};
 
-use catalog_model::owners::author_of_token;
 use cluster_config::Right;
 use cluster_tls::Principal;
 use http_api::{
@@ -68,11 +67,6 @@ impl Credential {
             Self::Token(known) => Some(known.token.name.as_str().into()),
             Self::Certificate(holder) => Some(holder.to_string().into()),
         }
-    }
-
-    /// The name under which the store records this credential's writes.
-    pub fn author(&self) -> Option<Arc<str>> {
-        if let Self::Token(known) = self { Some(author_of_token(&known.token.name)) } else { self.name() }
     }
 
     pub fn permissions(&self, tokens: &Tokens) -> Permissions {

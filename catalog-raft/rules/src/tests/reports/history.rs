@@ -243,7 +243,11 @@ impl History {
     pub fn orders(&self) -> Vec<OrderDetails> {
         let orders = self.rows(Table::Orders).flat_map(|row| rows::read_orders(&row.unwrap().1).unwrap());
         let details = orders.map(|order| self.store.read(&ReadScope::Order(order.id)));
-        details.filter_map(|data| if let Data::Order(order) = data { order.ok() } else { None }).collect()
+        let mut orders =
+            Vec::from_iter(details.filter_map(|data| if let Data::Order(order) = data { order.ok() } else { None }));
+        // Pages leave the owner out, because they need the right `read`.
+        orders.iter_mut().for_each(|order| order.owner = None);
+        orders
     }
 
     pub fn entries(&self) -> Vec<(Cursor, EntryKind)> {
