@@ -239,6 +239,7 @@ async fn a_scan_is_safe_in_every_dialog() {
     }
     dialogs_that_follow_others(&admin).await;
     dialogs_of_a_bulk_change(&admin).await;
+    dialog_of_a_closed_store(&admin).await;
 
     let mut unvisited = BTreeSet::new();
     find_openers(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../frontend/page/admin"), "/admin", &mut unvisited);
@@ -292,6 +293,16 @@ async fn dialogs_that_follow_others(admin: &Admin) {
     admin.redraw("count?location=main").await;
     admin.scan("4006381333931").await;
     admin.answers("4006381333931", "Give it to an item").await;
+    admin.scan_all_over_dialog().await;
+}
+
+async fn dialog_of_a_closed_store(admin: &Admin) {
+    let backup = admin.cluster.data("shop.backup");
+    admin.cluster.ctl(&["backup", backup.to_str().unwrap()]).await;
+    admin.cluster.replace_with(&backup).await.unwrap();
+    admin.reload().await;
+    admin.visit("orders", "The store is closed after a restore").await;
+    admin.choose("Reopen the store").await;
     admin.scan_all_over_dialog().await;
 }
 
