@@ -9,6 +9,7 @@ mod channel_money;
 mod channel_versions;
 mod channels;
 mod closed;
+mod closed_random;
 mod corrections;
 mod counts;
 mod dedup;

@@ -20,7 +20,7 @@ use axum::{
 use catalog_model::{
     Buyer, CommandId, KeyOrigin, Line, MAX_LINES, Version,
     levels::NEWEST_LEVEL,
-    v2::{Action, Answer, Cancellation, Command, HoldRelease, Outcome, Purchase, Return},
+    v2::{Action, Answer, Cancellation, Closed, Command, HoldRelease, Outcome, Purchase, Return},
 };
 use catalog_net::timing::Timing;
 use tokio::{
@@ -33,6 +33,7 @@ use super::{
     *,
 };
 
+mod closed;
 mod hints;
 
 /// What a fake does with a batch.
@@ -45,19 +46,22 @@ enum Mode {
     Refuse,
     Overloaded,
     Unknown,
+    /// Answers as a store that is closed after a restore.
+    Closed,
     /// Answers as an earlier release, which cannot decode [`later_command`], nor any command of the newest level.
     Earlier,
     /// Like `Earlier`, but has not passed a health check yet.
     EarlierAndStarting,
 }
 
-const MODES: [Mode; 8] = [
+const MODES: [Mode; 9] = [
     Mode::Answer,
     Mode::Hang,
     Mode::Fail,
     Mode::Refuse,
     Mode::Overloaded,
     Mode::Unknown,
+    Mode::Closed,
     Mode::Earlier,
     Mode::EarlierAndStarting,
 ];
@@ -109,7 +113,7 @@ async fn ready(State(fake): State<Arc<Fake>>) -> StatusCode {
 async fn batch(State(fake): State<Arc<Fake>>, body: Bytes) -> impl IntoResponse {
     let batch = decode_batch(&body).unwrap();
     let is_later =
-        |Command { action, .. }: &Command| *action == later_command().action || action.min_level() == NEWEST_LEVEL;
+        |command: &Command| command.action == later_command().action || command.needed_level() == NEWEST_LEVEL;
     if matches!(fake.mode(), Mode::Earlier | Mode::EarlierAndStarting) && batch.commands.iter().any(is_later) {
         return (StatusCode::BAD_REQUEST, vec![]);
     }
@@ -119,6 +123,7 @@ async fn batch(State(fake): State<Arc<Fake>>, body: Bytes) -> impl IntoResponse 
     let answer = |command: Command| match fake.mode() {
         Mode::Overloaded => Err(NotPlaced::Overloaded),
         Mode::Unknown => Err(NotPlaced::Unknown),
+        Mode::Closed => Ok(decided(Outcome::Closed(Closed::new()))),
         _ => Ok(placed(&command)),
     };
     match fake.mode() {
@@ -137,7 +142,10 @@ async fn batch(State(fake): State<Arc<Fake>>, body: Bytes) -> impl IntoResponse 
 /// An answer that can be told from that to any other command: it names the command's item.
 fn placed(command: &Command) -> Placed {
     let item_number = if let Action::Buy(purchase) = &command.action { purchase.lines[0].item_number } else { 0 };
-    let outcome = Outcome::NoSuchItem { item_number };
+    decided(Outcome::NoSuchItem { item_number })
+}
+
+fn decided(outcome: Outcome) -> Placed {
     Placed { leader: 1, answer: Answer { version: Version { revision: 7, n: 0 }, outcome } }
 }
 

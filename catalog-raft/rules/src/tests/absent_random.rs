@@ -24,7 +24,7 @@ use crate::{
     warehouse::locations::{is_pooled, or_main},
 };
 
-const NEW_KINDS: u8 = 40;
+pub(super) const NEW_KINDS: u8 = 40;
 
 pub(super) fn action((kind, item, number, [one, other], back): Step, version: u64, order: OrderId) -> Action {
     let (flag, code) = (number > 2, CODES[one]);

@@ -219,14 +219,14 @@ impl Books {
         }
     }
 
-    /// A backup has no index of sales, and its restore begins a new group.
+    /// A backup has no index of sales, and its restore begins a new group. The store then stays closed.
     fn restore(&mut self) {
         use crate::rows::Table::{CustomerOrders, Postings, Sales};
         let replica = &mut self.shop.replica;
         replica.store.tables.retain(|table, _| ![CustomerOrders, Postings, Sales].contains(table));
         replica.store.meta = replica.store.meta.restored(Level::NEWEST, u128::from(self.draws.0) << 64);
-        replica.store.meta.is_closed = false;
         replica.catalogue = replica.store.restore_verified(replica.limits).unwrap();
+        self.shop.enters_lost = true;
     }
 
     fn step(&mut self) {

@@ -13,11 +13,13 @@ use super::{Level, Replica, selling::purchase};
 pub(super) struct Shop {
     pub replica: Replica,
     pub now_ms: u64,
+    /// Whether each command is marked as lost, so that a closed store takes it.
+    pub enters_lost: bool,
 }
 
 impl Shop {
     pub fn new(quantities: &[u64]) -> Self {
-        Self { replica: Replica::stocked(quantities), now_ms: 1_700_000_000_000 }
+        Self { replica: Replica::stocked(quantities), now_ms: 1_700_000_000_000, enters_lost: false }
     }
 
     pub fn set_level(&mut self, level: Level) {
@@ -38,6 +40,7 @@ impl Shop {
         let replica = &mut self.replica;
         self.now_ms += 1_000;
         let mut command = Command::new(id, KeyOrigin::Client, replica.catalogue.applied(), action.into());
+        command.lost = self.enters_lost;
         adjust(&mut command);
         let outcome = replica.apply(self.now_ms, &[command]).answers.remove(0).outcome;
         replica.catalogue = replica.store.restore_verified(replica.limits).unwrap();

@@ -110,7 +110,7 @@ pub(super) fn correction((kind, item, number, [one, other], _): Step, earlier: C
 }
 
 /// The commands of level 12. One in eight leaves its questions open.
-fn with_answers((_, item, number, [one, other], back): Step, action: Action) -> Action {
+pub(super) fn with_answers((_, item, number, [one, other], back): Step, action: Action) -> Action {
     let starts_tracking = |patch: &ItemPatch| patch.profile.as_ref().is_some_and(|it| it.tracked == Some(true));
     match action {
         _ if back == 8 => action,
@@ -123,7 +123,16 @@ fn with_answers((_, item, number, [one, other], back): Step, action: Action) -> 
     }
 }
 
-fn orders(replica: &Replica, fulfilment: Option<Fulfilment>) -> Vec<OrderDetails> {
+/// The action of a step of any kind, after `sent` commands.
+pub(super) fn any_action(step: Step, sent: usize, earlier: CommandId, order: CommandId) -> Action {
+    match step.0 {
+        KINDS.. => absent_random::action(step, sent as u64, order),
+        ..=RESTORE => action(step, earlier),
+        _ => correction(step, earlier, order),
+    }
+}
+
+pub(super) fn orders(replica: &Replica, fulfilment: Option<Fulfilment>) -> Vec<OrderDetails> {
     let mut query = OrderQuery::new(None, 1000, false);
     query.fulfilment = fulfilment;
     let Data::Orders { orders, more: false, .. } = read(replica, &ReadScope::Orders(query)) else { panic!() };
@@ -300,11 +309,7 @@ pub(super) fn run(levels: [Level; 2], opens_at: usize, upgrades_at: usize, entri
             let repeated = sent.get(earlier).filter(|_| (REPEAT..=RESTORE).contains(&step.0)).cloned();
             let earlier = CommandId(earlier as u128);
             let order = placed.get(placed.len().saturating_sub(1 + step.4 % 3)).map_or(earlier, |it| it.order.id);
-            let action = match step.0 {
-                KINDS.. => absent_random::action(step, sent.len() as u64, order),
-                ..=RESTORE => action(step, earlier),
-                _ => correction(step, earlier, order),
-            };
+            let action = any_action(step, sent.len(), earlier, order);
             let action = if level < Level::Twelve { for_level(level, action) } else { with_answers(step, action) };
             if action.min_level() <= level as u8 {
                 sent.push(repeated.unwrap_or_else(|| new(&sent, action)));
