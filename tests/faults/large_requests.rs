@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use reqwest::Method;
+use rustix::process::{Pid, Resource, Rlimit, prlimit};
 use tests::{Client, Options, Request, TestCluster, shop::Shop};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -15,10 +16,17 @@ use tokio::{
 const ALLOWANCE: u64 = 400_000;
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-fn peak_kilobytes(cluster: &TestCluster, node: &str) -> u64 {
-    let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.cluster.pid(node).unwrap())).unwrap();
-    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
+/// A figure of the kernel about the memory of the process `pid`.
+fn kilobytes(pid: i32, figure: &str) -> u64 {
+    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
+    let line = status.lines().find_map(|line| line.strip_prefix(figure)).unwrap();
     line.trim().trim_end_matches(" kB").parse().unwrap()
+}
+
+/// Has the kernel refuse the process `pid` more than [`ALLOWANCE`] of further memory, so that it would abort.
+fn cap_memory(pid: i32) {
+    let bytes = Some((kilobytes(pid, "VmData:") + ALLOWANCE) * 1024);
+    prlimit(Pid::from_raw(pid), Resource::Data, Rlimit { current: bytes, maximum: bytes }).unwrap();
 }
 
 fn times(count: usize, entry: &str) -> String {
@@ -75,7 +83,9 @@ async fn the_largest_requests_at_once_fit_into_a_front_end_that_keeps_selling() 
     let half_head = format!("GET /lookup/1 HTTP/1.1\r\nhost: x\r\nx-long: {}", "a".repeat(400 << 10));
     let long_query = post(&format!("/buy/?{}", "a&".repeat(32_000)), 9);
     let mut oldest = begin(&address, &half_batch).await;
-    let before = peak_kilobytes(&cluster, "frontend-1");
+    let pid = cluster.cluster.pid("frontend-1").unwrap();
+    let before = kilobytes(pid, "VmHWM:");
+    cap_memory(pid);
 
     let stalled = [(60, &half_batch), (600, &half_head), (300, &long_query)];
     let stalled = stalled.into_iter().flat_map(|(count, bytes)| vec![bytes; count]);
@@ -101,7 +111,7 @@ async fn the_largest_requests_at_once_fit_into_a_front_end_that_keeps_selling() 
     assert_eq!(statuses, [200, 422, 413, 422, 400, 200, 422, 400, 422, 200, 422]);
     shop.buy(1).await.expect(200);
 
-    let taken = peak_kilobytes(&cluster, "frontend-1") - before;
+    let taken = kilobytes(pid, "VmHWM:") - before;
     cluster.say(&format!("the requests took {taken} kB"));
     assert!(taken < ALLOWANCE, "{taken} kB");
     oldest.write_all(b" ").await.unwrap();
