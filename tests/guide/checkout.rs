@@ -1,6 +1,8 @@
 //! The shops of `docs/guides/checkout.md` in the situations that the guide names, over TLS and with a token that may
 //! only buy and set prices.
 
+mod restores;
+
 use cluster_config::Right;
 use futures::future::join_all;
 use serde_json::{Value, json};
@@ -65,9 +67,9 @@ async fn sell(example: &Example) {
     a_free_payment_sells_and_a_disputed_one_is_reviewed(&shop).await;
     a_pause_refunds_nothing(&shop).await;
     a_voucher_is_paid_and_paid_back_to_the_cent(&shop).await;
-    resent_payments_give_a_restored_store_its_true_stock(&shop).await;
-    a_closed_store_sells_nothing_new_and_refunds_nothing(&shop).await;
-    a_restore_refunds_no_sale(&shop).await;
+    restores::resent_payments_give_a_restored_store_its_true_stock(&shop).await;
+    restores::a_closed_store_sells_nothing_new_and_refunds_nothing(&shop).await;
+    restores::a_restore_refunds_no_sale(&shop).await;
     the_checkout_of_another_token_is_left_alone(&shop).await;
     amounts_are_in_the_unit_of_the_provider(&shop).await;
     a_failed_debit_restocks_nothing_that_was_counted_or_shipped(&shop).await;
@@ -311,53 +313,9 @@ async fn a_new_checkout_replaces_the_old_one(shop: &ShopServer) {
     expect(shop, &old, ("refunded", None, 100)).await;
 }
 
-async fn resent_payments_give_a_restored_store_its_true_stock(shop: &ShopServer) {
-    let stock = async || shop.read(&format!("/items/{PLENTY}")).await["quantity"].as_u64().expect("a quantity");
-    let parts = json!([{"item_number": PLENTY, "quantity": 3}]);
-    let pack = json!({"item_number": 200, "title": "Pack", "topic": "Books", "cost": 139, "parts": parts});
-    shop.post("/items", pack).await.expect(201);
-    let (kept, held) = (sold(shop, &wanted(PLENTY, 1)).await, shop.checkout(&wanted(PLENTY, 2)).await);
-    shop.back_up().await;
-    assert_eq!(shop.advance(&held, Paid).await, "sold");
-    let packs = sold(shop, &with_voucher(200, 2, "WELCOME")).await;
-    let (lost, truth) = (sold(shop, &wanted(PLENTY, 4)).await, stock().await);
-    shop.restore().await;
-    assert_eq!(stock().await, truth + 6 + 4);
-    for checkout in [&kept, &held, &packs, &lost, &lost] {
-        expect(shop, checkout, ("sold", Some("placed"), 0)).await;
-    }
-    assert_eq!(stock().await, truth);
-    let order = shop.read(&format!("/orders/{}", packs.order)).await;
-    assert_eq!(order["total"], 258);
-    assert_eq!(order["basket"][0]["title"], "Pack");
-    shop.reopen().await;
-}
-
 /// Sends a request once, which the store must refuse with this problem.
 async fn refused(shop: &ShopServer, path: &str, body: &Value, (status, problem): (u16, &str)) {
     assert_eq!(shop.ask_once(path, body).await.expect(status).json()["type"], problem);
-}
-
-async fn a_closed_store_sells_nothing_new_and_refunds_nothing(shop: &ShopServer) {
-    let held = shop.checkout(&wanted(PLENTY, 1)).await;
-    shop.back_up().await;
-    let unheard = shop.checkout(&wanted(PLENTY, 1)).await;
-    let debit = shop.checkout(&wanted(PLENTY, 1)).await;
-    assert_eq!(shop.advance(&debit, Pending).await, "pending");
-    shop.restore().await;
-    expect(shop, &debit, ("pending", Some("placed"), 0)).await;
-    let closed = (503, "/problems/store-closed");
-    let new = wanted(PLENTY, 1);
-    refused(shop, "/checkout", &new, closed).await;
-    for checkout in [&held, &unheard] {
-        shop.provider.advance(&checkout.payment, Paid);
-        refused(shop, "/paid", &json!(checkout), closed).await;
-    }
-    shop.reopen().await;
-    for checkout in [&held, &unheard] {
-        expect(shop, checkout, ("sold", Some("placed"), 0)).await;
-    }
-    sold(shop, &new).await;
 }
 
 async fn the_checkout_of_another_token_is_left_alone(shop: &ShopServer) {
@@ -370,34 +328,6 @@ async fn the_checkout_of_another_token_is_left_alone(shop: &ShopServer) {
     refused(shop, "/cancel", &json!({"order": foreign}), (403, "/problems/not-owner")).await;
     assert_eq!(shop.provider.payment(&checkout.payment).refunded, 0);
     assert_eq!(shop.read(&format!("/holds/{foreign}?read=linearizable")).await["state"], "held");
-}
-
-async fn a_restore_refunds_no_sale(shop: &ShopServer) {
-    let held = shop.checkout(&wanted(PLENTY, 1)).await;
-    shop.back_up().await;
-    assert_eq!(shop.advance(&held, Paid).await, "sold");
-    let lost = sold(shop, &wanted(PLENTY, 2)).await;
-    let (sold_twice, cheaper) = (sold(shop, &wanted(6, 2)).await, sold(shop, &wanted(7, 1)).await);
-    let unheard = shop.checkout(&wanted(8, 2)).await;
-    shop.provider.advance(&unheard.payment, Paid);
-    // Its lines do not fit into the payment's metadata.
-    let lines: Vec<_> = (10..100).map(|n| json!({"item_number": n, "quantity": 1})).collect();
-    let long = sold(shop, &json!({"key": "long", "lines": lines})).await;
-    shop.restore().await;
-    // The shop reopens before the payments are sent again.
-    shop.reopen().await;
-    shop.ask("/cancel", &json!(held)).await.expect(200);
-    for item in [6, 8] {
-        sold(shop, &wanted(item, 1)).await;
-    }
-    shop.patch("/items/7", json!({"cost": 40})).await.expect(200);
-    for _ in 0..2 {
-        expect(shop, &lost, ("sold", Some("placed"), 0)).await;
-        for unclear in [&held, &sold_twice, &cheaper, &unheard, &long] {
-            expect(shop, unclear, ("review", None, 0)).await;
-        }
-    }
-    assert_eq!(shop.read(&format!("/orders/{}", lost.order)).await["customer"], "Zoë");
 }
 
 /// The page cannot show anything else than what runs.

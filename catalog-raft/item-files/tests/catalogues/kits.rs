@@ -2,14 +2,11 @@
 
 use catalog_model::v2::{Action, Cursor, NewPart, Withdrawal};
 use fuzzing::{fuzz, spoil, spoilings};
-use item_files::{
-    ChangedItems, CountSheet, Currency, ExportColumns, For, Options, Plan, Pricing, Sheet, StoredItem, parse_parts,
-    write_parts,
-};
+use item_files::{ChangedItems, CountSheet, For, Options, Plan, Pricing, Sheet, StoredItem, parse_parts, write_parts};
 use money::Decimal;
 use proptest::{collection::btree_set, prelude::*, sample::select};
 
-use crate::{Shop, gives, says};
+use crate::{Shop, gives, guard::export, says};
 
 const HEADER: &str = "item_number,title,topic,cost,quantity,sku,parts\n";
 const BREWERY: &str = "item_number,title,topic,cost,quantity,sku,parts\n\
@@ -19,15 +16,6 @@ const LOYVERSE: &str = "Handle,SKU,Name,Sold by weight,SKU of included item,Quan
                         set,1,Set,N,2,2.000,N,N,9.00,\n,,,,3,1.000,,,,\ncan,2,Can,N,,,Y,,3.00,7.000\n\
                         pie,3,Pie,N,2,0.100,Y,Y,4.00,5.000\nsip,4,Sip,N,2,1.500,N,N,1.00,\n\
                         duo,5,Duo,N,1,2.000,N,N,17.00,\nold,6,Old,N,99,1.000,N,N,1.00,\n";
-
-fn export(items: &[StoredItem], reader: For, prices: Option<Decimal>) -> String {
-    let mut columns = ExportColumns::new(Currency::from_code("EUR")).with_prices(prices);
-    let mut file = Vec::new();
-    items.iter().for_each(|item| columns.include(item));
-    columns.write_header(&mut file, reader);
-    items.iter().for_each(|item| columns.write_row(&mut file, reader, item));
-    String::from_utf8(file).unwrap()
-}
 
 fn parts(shop: &Shop) -> Vec<String> {
     shop.items().iter().map(|item| write_parts(&item.parts())).collect()

@@ -5,112 +5,15 @@ use std::{
     io::{BufRead, BufReader, Write, pipe},
     net::TcpListener,
     os::unix::fs::PermissionsExt,
-    path::{Path, PathBuf},
-    process::{Child, Command, Stdio},
+    process::Child,
     time::{Duration, Instant},
 };
 
 use cluster_config::Layout;
-use local_cluster::launch::{Cluster, Process, free_addresses};
+use local_cluster::launch::{Process, free_addresses};
 use rustix::process::Signal;
-use tempfile::TempDir;
 
-/// A folder with programs, a layout with free ports, and a run folder.
-struct TestFolder {
-    folder: TempDir,
-    cluster: Cluster,
-}
-
-/// The result of a run.
-#[derive(Debug)]
-struct Run {
-    status: Option<i32>,
-    out: String,
-    err: String,
-}
-
-impl TestFolder {
-    /// Servers run `script`; `$4` is their id.
-    fn new(script: &str) -> Self {
-        let folder = tempfile::tempdir().expect("a folder");
-        let layout = Layout::load("4").expect("layout 4");
-        let addresses = free_addresses(layout.address_count()).expect("free ports");
-        let path = folder.path().join("layout.toml");
-        std::fs::write(&path, layout.moved_to(&addresses).expect("enough addresses")).expect("a file");
-        let built = folder.path().join("run/built");
-        std::fs::create_dir_all(&built).expect("a folder");
-        for name in ["catalog-raft", "order", "frontend"] {
-            let program = built.join(name);
-            std::fs::write(&program, format!("#!/bin/sh\n{script}\n")).expect("a file");
-            std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).expect("rights");
-        }
-        let selector = path.to_str().expect("UTF-8").to_owned();
-        let layout = Layout::load(&selector).expect("a layout");
-        let cluster = Cluster { layout, selector, run_dir: folder.path().join("run"), is_installed: false };
-        Self { folder, cluster }
-    }
-
-    /// A cluster in which `nodes` run, as after `up`.
-    fn running(nodes: &[&str]) -> Self {
-        let test = Self::new("exec sleep 1000");
-        test.cluster.install_binaries(&test.built()).expect("binaries");
-        local_cluster::run_folder::remember(&test.cluster).expect("a file");
-        for node in nodes {
-            assert!(test.cluster.start(node).expect("a start"));
-        }
-        test
-    }
-
-    fn built(&self) -> PathBuf {
-        self.cluster.run_dir.join("built")
-    }
-
-    fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_cluster-config"));
-        command.arg("--run-dir").arg(&self.cluster.run_dir).args(arguments).current_dir(self.folder.path());
-        command.env("RUST_BACKTRACE", "1").stdin(Stdio::null());
-        command
-    }
-
-    fn run(&self, arguments: &[&str]) -> Run {
-        let output = self.command(arguments).output().expect("it runs");
-        let text = |bytes| String::from_utf8(bytes).expect("it prints text");
-        Run { status: output.status.code(), out: text(output.stdout), err: text(output.stderr) }
-    }
-
-    fn up(&self) -> Run {
-        self.run(&["-c", &self.cluster.selector, "up", "--from", self.built().to_str().expect("UTF-8")])
-    }
-
-    fn runs(&self) -> Vec<String> {
-        let nodes = self.cluster.nodes().into_iter();
-        nodes.filter(|node| self.cluster.process(node).is_some()).collect()
-    }
-}
-
-impl Drop for TestFolder {
-    fn drop(&mut self) {
-        for node in self.runs() {
-            let _ = self.cluster.kill(&node);
-        }
-    }
-}
-
-fn files(folder: &Path) -> Vec<String> {
-    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
-    let mut names: Vec<String> = entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    names.sort();
-    names
-}
-
-/// Deletes the folder in which `clean` has set a store aside, and returns the names of the files that it had.
-fn take_aside(run_dir: &Path) -> Vec<String> {
-    let aside = run_dir.join(files(run_dir).iter().find(|name| name.starts_with("before.")).expect("a folder"));
-    assert_eq!(aside.metadata().expect("a folder").permissions().mode() & 0o777, 0o700);
-    let names = files(&aside).into_iter().filter(|name| name != ".gitignore").collect();
-    std::fs::remove_dir_all(aside).expect("it can be removed");
-    names
-}
+use crate::test_folder::{TestFolder, files};
 
 /// `cluster-config status | true`
 #[test]
@@ -149,49 +52,6 @@ fn commands_finish_when_nobody_reads_their_output() {
     let output = test.command(&["status"]).stdout(full).output().expect("it runs");
     let said = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.code() == Some(1) && said.contains("the output cannot be written"), "{said}");
-}
-
-#[test]
-fn clean_sets_data_aside_and_keeps_programs() {
-    let test = TestFolder::running(&["catalog-2"]);
-    let run_dir = &test.cluster.run_dir;
-    std::fs::create_dir_all(run_dir.join("catalog-2/db")).expect("a folder");
-    std::fs::write(run_dir.join("catalog-2/db/CURRENT"), "data").expect("a file");
-    let before = files(run_dir);
-    let refused = test.run(&["clean"]);
-    assert_eq!(refused.status, Some(1), "{refused:?}");
-    assert!(
-        refused.err.contains("catalog-2 is running: run cluster-config down first; nothing was removed"),
-        "{refused:?}"
-    );
-    assert_eq!(files(run_dir), before);
-    assert_eq!(files(&run_dir.join("catalog-2/db")), ["CURRENT"]);
-
-    assert_eq!(test.run(&["down"]).status, Some(0));
-    let cleaned = test.run(&["clean"]);
-    assert!(cleaned.status == Some(0) && cleaned.out.starts_with("the store is set aside in "), "{cleaned:?}");
-    let aside = take_aside(run_dir);
-    assert!(["catalog-2", "catalog-2.out", "cluster.json"].iter().all(|name| aside.contains(&(*name).to_owned())));
-    assert_eq!(files(run_dir), ["bin", "built"]);
-    assert_eq!(files(&run_dir.join("bin")), ["catalog-raft", "frontend", "order"]);
-    let again = test.run(&["clean"]);
-    assert_eq!((again.status, again.out.as_str()), (Some(0), "nothing to clean\n"), "{again:?}");
-    let down = test.run(&["down"]);
-    assert_eq!((down.status, down.out.as_str()), (Some(0), "nothing is running\n"), "{down:?}");
-    assert_eq!(files(&run_dir.join("built")), ["catalog-raft", "frontend", "order"]);
-
-    // Without programs, the run folder itself is removed. Any other folder is left alone.
-    std::fs::remove_dir_all(run_dir.join("bin"))
-        .and_then(|()| std::fs::remove_dir_all(run_dir.join("built")))
-        .expect("gone");
-    std::fs::write(run_dir.join("letter"), "dear").expect("a file");
-    let other = test.run(&["clean"]);
-    assert!(other.status == Some(1) && other.err.contains("nothing was removed"), "{other:?}");
-    std::fs::write(run_dir.join("cluster.json"), "{}").expect("a file");
-    std::fs::remove_file(run_dir.join("letter")).expect("it is still there");
-    assert_eq!(test.run(&["clean"]).status, Some(0));
-    assert!(!run_dir.exists());
-    assert_eq!(test.run(&["clean"]).out, "nothing to clean\n");
 }
 
 #[test]
@@ -331,38 +191,6 @@ fn restarts_slow_down_and_report_what_the_server_printed() {
     );
     let again = test.run(&["stop", "catalog-2"]);
     assert!(again.status == Some(1) && again.err.contains("catalog-2 is not running"), "{again:?}");
-}
-
-#[test]
-fn clean_keeps_and_names_what_no_cluster_made() {
-    let test = TestFolder::running(&[]);
-    let run_dir = &test.cluster.run_dir;
-    let kept = "catalog-1.backup catalog-1.old/db dist/store.deb layout.toml nightly/shop.backup notes.log tls/key.pem";
-    let removed = "catalog-1/before-level-5.backup catalog-1.log.2 frontend-1.audit.jsonl.1 archiver.log demo/x";
-    for file in kept.split(' ').chain(removed.split(' ')).map(|file| run_dir.join(file)) {
-        std::fs::create_dir_all(file.parent().expect("a folder")).expect("a folder");
-        std::fs::write(file, "orders").expect("a file");
-    }
-    let cleaned = test.run(&["clean"]);
-    assert_eq!(cleaned.status, Some(0), "{cleaned:?}");
-    assert_eq!(
-        take_aside(run_dir),
-        ["archiver.log", "catalog-1", "catalog-1.log.2", "cluster.json", "frontend-1.audit.jsonl.1"]
-    );
-    let kept: Vec<_> = kept.split(' ').filter_map(|file| file.split('/').next()).collect();
-    assert_eq!(files(run_dir), [&["bin", "built"], &kept[..]].concat());
-    assert!(kept.iter().all(|name| cleaned.out.contains(&format!("/{name}: it is not"))), "{cleaned:?}");
-}
-
-#[test]
-fn clean_removes_the_layout_and_secrets_that_the_cluster_made() {
-    let test = TestFolder::new("exit 1");
-    let run_dir = &test.cluster.run_dir;
-    let mut cluster = local_cluster::run_folder::create(None, run_dir).expect("a cluster");
-    local_cluster::examples::leave_out(&mut cluster).expect("an empty file of items");
-    local_cluster::secure::processes(&mut cluster).expect("certificates and a token");
-    assert_eq!(test.run(&["clean"]).status, Some(0));
-    assert_eq!(files(run_dir), ["built"]);
 }
 
 #[test]
