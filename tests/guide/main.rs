@@ -8,6 +8,7 @@
 //!
 //! Without curl, `python3` or Node.js their tests are skipped with a message. The links of all pages are tested anyway.
 
+mod checklist;
 mod checkout;
 mod checkout_histories;
 mod examples;

@@ -14,7 +14,7 @@ const CHECKLIST = [
   ["Repeat later erasures.", "The erased customers are back. Check the setting of erasure by age."],
   ["Record later returns, refunds, cancellations and shipments.", "Otherwise parcels are sent twice. Then count the shelves."],
   ["Resume the webhooks.", "First repeat any later removal, change or rotation of a secret."],
-  ["Reset the programs that follow the store.", "Copies of its items must start over."],
+  ["Reset programs that follow the store.", "Copies of its items must start over."],
   ["Check the tokens.", "The restore has listed them."],
 ];
 
