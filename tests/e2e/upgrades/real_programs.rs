@@ -10,6 +10,7 @@ mod from_1_2_0;
 mod mixed_clients;
 mod mixed_group;
 mod operator_folder;
+mod owners;
 
 use std::{
     path::{Path, PathBuf},
