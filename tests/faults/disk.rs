@@ -197,11 +197,7 @@ async fn an_interrupted_installation_of_a_snapshot_recovers() {
         let victim = trial.cluster.followers().await[0].clone();
         trial.cluster.kill(&victim).await;
         let had = trial.cluster.status(&trial.cluster.leader().await).await.applied;
-        eventually("the log purged beyond what it has", || async {
-            let purged = trial.cluster.status(&trial.cluster.leader().await).await.purged;
-            if purged > had { Ok(()) } else { Err(format!("{purged} of {had}")) }
-        })
-        .await;
+        trial.cluster.purge_log_beyond(had).await;
         let (nth, path) = [(1, "snapshots"), (2, "snapshots"), (3, "snapshots"), (4, "snapshots")][round as usize % 4];
         disk.die_at(&victim, nth + round / 4, path);
         trial.cluster.launch(&victim);

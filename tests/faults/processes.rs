@@ -4,7 +4,7 @@
 use std::{collections::HashSet, time::Duration};
 
 use tests::{
-    Client, Options, TestCluster, eventually,
+    Client, Options, TestCluster,
     history::{History, Operation, Outcome},
     observe,
     shop::Shop,
@@ -157,12 +157,7 @@ async fn kills_between_snapshots_lose_nothing() {
         let victim = trial.cluster().kill(&victim).await;
         trial.first_buy(&format!("the kill of {victim}")).await;
         let had = trial.cluster().status(&trial.cluster().leader().await).await.applied;
-        let purged = eventually("the log purged beyond what the dead replica has", || async {
-            let status = trial.cluster().try_status(&trial.cluster().leader().await).await?;
-            anyhow::ensure!(status.purged > had, "purged up to {} and not {had}", status.purged);
-            Ok::<u64, anyhow::Error>(status.purged)
-        });
-        let purged = purged.await;
+        let purged = trial.cluster().purge_log_beyond(had).await;
         trial.cluster().launch(&victim);
         // The replica runs only briefly. The snapshot may or may not be installed when it is killed.
         trial.run_for(STRETCH / 6).await;

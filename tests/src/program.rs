@@ -49,6 +49,25 @@ impl TestCluster {
         said.lines().next().and_then(|line| serde_json::from_str(line).ok()).expect("a document")
     }
 
+    /// Has the leader of a store under load take snapshots until its log begins after `revision`. Returns the last
+    /// purged revision. A replica's own snapshots become rarer as the store grows, so no timeout would fit a wait for
+    /// one.
+    ///
+    /// # Panics
+    /// When the log is not purged in time.
+    pub async fn purge_log_beyond(&self, revision: u64) -> u64 {
+        eventually(&format!("the log is purged beyond {revision}"), || async {
+            let leader = self.leader().await;
+            let purged = self.try_status(&leader).await?.purged;
+            if purged > revision {
+                return Ok(purged);
+            }
+            let (_, said) = self.runs("catalogctl", &["snapshot", &leader]).await;
+            anyhow::bail!("it is purged up to {purged}: {said}")
+        })
+        .await
+    }
+
     /// Lays a backup ready for the next start. Returns whether that succeeded, and what was printed.
     ///
     /// # Panics
