@@ -1,32 +1,20 @@
 //! Starts and signals processes and reads pid files. A shell script stands in for each server.
 
 use std::{
-    os::unix::fs::PermissionsExt,
     path::Path,
     time::{Duration, Instant},
 };
 
-use cluster_config::Layout;
 use local_cluster::launch::{Cluster, Process, State, free_addresses};
+
+use crate::test_folder::scripted_cluster;
 
 const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A cluster whose servers run `script`.
 fn cluster(folder: &Path, script: &str) -> Cluster {
-    let layout = Layout::load("4").expect("layout 4");
-    let path = folder.join("layout.toml");
-    let addresses = free_addresses(layout.address_count()).expect("free ports");
-    std::fs::write(&path, layout.moved_to(&addresses).expect("enough addresses")).expect("a file");
     let built = folder.join("built");
-    std::fs::create_dir(&built).expect("a folder");
-    for name in ["catalog-raft", "order", "frontend"] {
-        let program = built.join(name);
-        std::fs::write(&program, format!("#!/bin/sh\n{script}\n")).expect("a file");
-        std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).expect("rights");
-    }
-    let selector = path.to_str().expect("UTF-8").to_owned();
-    let layout = Layout::load(&selector).expect("a layout");
-    let cluster = Cluster { layout, selector, run_dir: folder.join("run"), is_installed: false };
+    let cluster = scripted_cluster(folder, &built, script);
     cluster.install_binaries(&built).expect("binaries");
     cluster
 }

@@ -24,24 +24,28 @@ pub struct Run {
     pub err: String,
 }
 
+/// A cluster in `folder` with free ports. Its programs run `script`, and lie uninstalled in the folder `built`.
+pub fn scripted_cluster(folder: &Path, built: &Path, script: &str) -> Cluster {
+    let layout = Layout::load("4").expect("layout 4");
+    let addresses = free_addresses(layout.address_count()).expect("free ports");
+    let path = folder.join("layout.toml");
+    std::fs::write(&path, layout.moved_to(&addresses).expect("enough addresses")).expect("a file");
+    std::fs::create_dir_all(built).expect("a folder");
+    for name in ["catalog-raft", "order", "frontend"] {
+        let program = built.join(name);
+        std::fs::write(&program, format!("#!/bin/sh\n{script}\n")).expect("a file");
+        std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).expect("rights");
+    }
+    let selector = path.to_str().expect("UTF-8").to_owned();
+    let layout = Layout::load(&selector).expect("a layout");
+    Cluster { layout, selector, run_dir: folder.join("run"), is_installed: false }
+}
+
 impl TestFolder {
     /// Servers run `script`; `$4` is their id.
     pub fn new(script: &str) -> Self {
         let folder = tempfile::tempdir().expect("a folder");
-        let layout = Layout::load("4").expect("layout 4");
-        let addresses = free_addresses(layout.address_count()).expect("free ports");
-        let path = folder.path().join("layout.toml");
-        std::fs::write(&path, layout.moved_to(&addresses).expect("enough addresses")).expect("a file");
-        let built = folder.path().join("run/built");
-        std::fs::create_dir_all(&built).expect("a folder");
-        for name in ["catalog-raft", "order", "frontend"] {
-            let program = built.join(name);
-            std::fs::write(&program, format!("#!/bin/sh\n{script}\n")).expect("a file");
-            std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).expect("rights");
-        }
-        let selector = path.to_str().expect("UTF-8").to_owned();
-        let layout = Layout::load(&selector).expect("a layout");
-        let cluster = Cluster { layout, selector, run_dir: folder.path().join("run"), is_installed: false };
+        let cluster = scripted_cluster(folder.path(), &folder.path().join("run/built"), script);
         Self { folder, cluster }
     }
 
