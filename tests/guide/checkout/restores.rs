@@ -13,11 +13,13 @@ pub(super) async fn resent_payments_give_a_restored_store_its_true_stock(shop: &
     let parts = json!([{"item_number": PLENTY, "quantity": 3}]);
     let pack = json!({"item_number": 200, "title": "Pack", "topic": "Books", "cost": 139, "parts": parts});
     shop.post("/items", pack).await.expect(201);
-    let (kept, held) = (sold(shop, &wanted(PLENTY, 1)).await, shop.checkout(&wanted(PLENTY, 2)).await);
+    let kept = sold(shop, &wanted(PLENTY, 1)).await;
+    let held = shop.checkout(&wanted(PLENTY, 2)).await;
     shop.back_up().await;
     assert_eq!(shop.advance(&held, Paid).await, "sold");
     let packs = sold(shop, &with_voucher(200, 2, "WELCOME")).await;
-    let (lost, truth) = (sold(shop, &wanted(PLENTY, 4)).await, stock().await);
+    let lost = sold(shop, &wanted(PLENTY, 4)).await;
+    let truth = stock().await;
     shop.restore().await;
     assert_eq!(stock().await, truth + 6 + 4);
     for checkout in [&kept, &held, &packs, &lost, &lost] {
@@ -57,7 +59,8 @@ pub(super) async fn a_restore_refunds_no_sale(shop: &ShopServer) {
     shop.back_up().await;
     assert_eq!(shop.advance(&held, Paid).await, "sold");
     let lost = sold(shop, &wanted(PLENTY, 2)).await;
-    let (sold_twice, cheaper) = (sold(shop, &wanted(6, 2)).await, sold(shop, &wanted(7, 1)).await);
+    let sold_twice = sold(shop, &wanted(6, 2)).await;
+    let cheaper = sold(shop, &wanted(7, 1)).await;
     let unheard = shop.checkout(&wanted(8, 2)).await;
     shop.provider.advance(&unheard.payment, Paid);
     // Its lines do not fit into the payment's metadata.
