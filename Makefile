@@ -1,4 +1,4 @@
-# `make help` lists the commands. Most of them run the program cluster-config, which is built from the package local-cluster.
+# `make help` lists the commands. Most of them run the program cluster-config.
 
 ifneq ($(shell uname -s),Linux)
 $(error The store needs Linux, Rust 1.89 and a C++ compiler. On this system, run: docker compose up --build)
@@ -239,10 +239,10 @@ test-arm64: tools ## cross-builds the programs for arm64, and tests them under q
 	@$(tests) arm64
 
 test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real systemd; needs root and micromamba [PROGRAMS=FOLDER ONLY=units,by-hand,go-live,one-machine,access,recovery,rescue,upgrade,verdict SEED=1]
-	@ONLY='$(ONLY)' SEED='$(SEED)' tests/deploy/systemd '$(or $(PROGRAMS),$(BUILT))'
+	@ONLY='$(ONLY)' SEED='$(SEED)' tests/suites/deploy/systemd '$(or $(PROGRAMS),$(BUILT))'
 
 test-kubernetes: $(if $(PROGRAMS),,build) ## tests the Helm chart on a real Kubernetes; needs root, Docker and micromamba [PROGRAMS=FOLDER]
-	@tests/deploy/kubernetes '$(or $(PROGRAMS),$(BUILT))'
+	@tests/suites/deploy/kubernetes '$(or $(PROGRAMS),$(BUILT))'
 
 # Installs what the browser tests need. If that fails, they report themselves as skipped.
 AXE_JS ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/catalog-store/axe.min.js
@@ -278,7 +278,7 @@ fix: tools ## formats the code, and applies Clippy's suggestions
 	@$(CARGO) clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 
 # The servers run in containers, so these targets build only cluster-config on the host.
-compose = $(CARGO) run --quiet --locked -p local-cluster -- compose --tag '$(TAG)' $(if $(PUBLISH),--publish '$(PUBLISH)')
+compose = $(CARGO) run --quiet --locked -p cluster-config -- compose --tag '$(TAG)' $(if $(PUBLISH),--publish '$(PUBLISH)')
 
 ##@ Containers and packages
 images: ## builds the container images: one for each server, and one with all programs [TAG=local BUILDER=rust:1-bookworm]
@@ -289,7 +289,7 @@ compose-up: images ## starts the store in containers, waits until it serves [PUB
 	@$(compose) up $(secure)
 
 compose-demo: images ## runs make demo in separate containers [VICTIM=catalog-2|leader]
-	@$(CARGO) run --quiet --locked -p local-cluster -- demo --compose compose.yaml --tag '$(TAG)' $(if $(VICTIM),--victim '$(VICTIM)')
+	@$(CARGO) run --quiet --locked -p cluster-config -- demo --compose compose.yaml --tag '$(TAG)' $(if $(VICTIM),--victim '$(VICTIM)')
 
 compose-down: ## stops and removes the containers, keeps their data [VOLUMES=yes removes it]
 	@$(compose) down $(if $(filter yes,$(VOLUMES)),--volumes)
@@ -346,7 +346,7 @@ simulate: simulation ## runs the store in one process, with simulated network, d
 		$(if $(SEED),--seed '$(SEED)') $(if $(SECONDS),--seconds '$(SECONDS)') $(if $(filter yes,$(STEADY)),--steady) $(sick)
 
 # One build of a patched copy of the sources contains all planted bugs. Its programs get their own folder, which no other target uses.
-faults-mutants: harness ## plants each bug of tests/mutants, and reports which check finds it [ONLY=dedup-skipped]
+faults-mutants: harness ## plants each bug of tests/tools/mutants, and reports which check finds it [ONLY=dedup-skipped]
 	@.ci/build/mutants run/mutants/sources
 	@.ci/build/with-target run/mutants/sources/.ci/build/programs '$(CURDIR)/$(BUILT)-mutants'
 	@$(CARGO) build --locked --manifest-path run/mutants/sources/Cargo.toml -p simulation --features simulation
@@ -357,7 +357,7 @@ faults-mutants: harness ## plants each bug of tests/mutants, and reports which c
 .PHONY: fuzz-rules
 fuzz-rules: tools ## looks for a log that makes the rules panic, or replays one [MINUTES=10 INPUT=FILE]
 	@$(if $(INPUT),RULES_HISTORY='$(abspath $(INPUT))' $(CARGO) test --locked --quiet -p catalog-rules --lib -- \
-		--ignored the_given_history_plays,tests/fuzzing/rules '$(or $(MINUTES),10)')
+		--ignored the_given_history_plays,tests/tools/fuzzing/rules '$(or $(MINUTES),10)')
 
 overload: build ## sends ten times the load that the store can serve, and reports latencies [SECONDS=60]
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' OVERLOAD_SECONDS='$(or $(SECONDS),60)' \

@@ -15,14 +15,14 @@ optional_inputs="$manual $page $libraries $deployment $unit_tests $checks tests"
 # The changelog's table decides which release the tests upgrade from.
 common_settings=$(.ci/build/releases)
 
-harness='tests/Cargo.toml tests/src tests/mutants/mutant.rs'
+harness='tests/Cargo.toml tests/src tests/tools/mutants/mutant.rs'
 runner='.ci/check/tests .config'
-all_tests="tests :!tests/*.md :!tests/deploy $unit_tests $runner $page $libraries $deployment"
+all_tests="tests :!tests/*.md :!tests/suites/deploy $unit_tests $runner $page $libraries $deployment"
 
 declare -A inputs_of_ci=(
     [check]=.
     [test]=.
     [long]="$all_tests docs/checkout docs/go-client docs/generated-clients.md LICENSE"
     [hosts]="$all_tests docs/checkout LICENSE .ci/stages.sh .ci/inputs.sh .ci/run .ci/release/check"
-    [simulation]="$harness tests/simulation $runner"
+    [simulation]="$harness tests/tools/simulation $runner"
 )

@@ -12,7 +12,7 @@ from pathlib import Path
 
 Module = tuple[str, ...]
 
-FOLDERS = ["cluster-config", "catalog-raft", "order", "frontend"]
+FOLDERS = ["cluster-config", "frontend", "order", "catalog-raft", "common"]
 TEST_FILE = re.compile(r"tests?\b|testing|fuzz|golden|suite|fake")
 COMMENT_OR_STRING = re.compile(r'//[^\n]*|\'\\?"\'|r#".*?"#|"(?:\\.|[^"\\])*"', re.DOTALL)
 TEST_MODULE = re.compile(r"^#\[cfg\(test\)\]\n(?:pub\S* )?mod \w+ \{.*", re.DOTALL | re.MULTILINE)

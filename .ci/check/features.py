@@ -40,7 +40,7 @@ def main() -> int:
             table = "build-dependencies" if is_host else "dependencies"
             print(
                 f"{package} would be compiled twice, because {name} alone does not turn on {', '.join(missing)}: "
-                f"add that to [{table}] in cluster-config/workspace-hack/Cargo.toml",
+                f"add that to [{table}] in common/workspace-hack/Cargo.toml",
                 file=sys.stderr,
             )
     if crates - tests:

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 
 from comments import ROOT, sources
 
-PRODUCT = re.compile(r"(catalog-raft|order|frontend|cluster-config)/")
+PRODUCT = re.compile(r"(catalog-raft|order|frontend|cluster-config|common)/")
 TESTS = re.compile(r"(^|/)(tests?|testing|golden|examples)(/|\.rs$)|_tests?(\.rs|/)")
 COMMENT = re.compile(r"^[ ]*(?:(?://[/!]? ?.*\n[ ]*)+|/\*\*(?:(?!\*/)[\s\S])*\*/\n[ ]*)", re.MULTILINE)
 ATTRIBUTES = re.compile(r"(?:\s*#\[(?:[^\[\]]|\[[^\[\]]*\])*\])*\s*")

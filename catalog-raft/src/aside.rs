@@ -11,7 +11,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use cluster_config::file::unless_missing;
+use cluster_layout::file::unless_missing;
 use server_kit::output::note;
 
 use crate::{

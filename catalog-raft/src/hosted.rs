@@ -12,7 +12,7 @@ use catalog_model::{
     protocol::{Member, MemberChange, Members},
 };
 use catalog_net::client::{CatalogClient, incarnation_of};
-use cluster_config::{CatalogNode, Layout};
+use cluster_layout::{CatalogNode, Layout};
 use server_kit::{
     output::note,
     security::transport::{self, catalog_client},

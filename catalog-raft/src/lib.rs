@@ -8,7 +8,7 @@ pub mod aside;
 mod build_id;
 pub mod disk;
 #[cfg(test)]
-#[path = "../model/src/golden.rs"]
+#[path = "../../common/model/src/golden.rs"]
 mod golden;
 pub mod group;
 pub mod halt;

@@ -13,7 +13,7 @@ use catalog_raft::{
     restore,
     state::describe_panics_in_rules,
 };
-use cluster_config::{CatalogNode, Layout};
+use cluster_layout::{CatalogNode, Layout};
 use server_kit::{arguments, server};
 
 /// How long the process waits for blocking tasks after the replica has shut down.

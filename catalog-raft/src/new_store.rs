@@ -15,7 +15,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use cluster_config::Layout;
+use cluster_layout::Layout;
 
 use crate::{
     disk::{DATABASE_FOLDER, sync_dir},
@@ -61,7 +61,7 @@ impl Permission {
             sync_dir(data)?;
         }
         let Some(note) = self.new_store_unless.as_ref().filter(|note| !note.exists()) else { return Ok(()) };
-        cluster_config::file::replace(note, NOTE_TEXT, 0o600).with_context(|| {
+        cluster_layout::file::replace(note, NOTE_TEXT, 0o600).with_context(|| {
             format!(
                 "{} cannot be written: let this user write to its folder, or correct --new-store-unless",
                 note.display()

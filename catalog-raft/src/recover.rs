@@ -17,7 +17,7 @@ use std::{
 use anyhow::{Context, anyhow, ensure};
 use archive::{Forbidden, History, Identities, Listed, RETRY_SECONDS, Store, Unavailable, format_time};
 use catalog_model::Revision;
-use cluster_config::ArchiveUrl;
+use cluster_layout::ArchiveUrl;
 use openraft::{RaftSnapshotBuilder, storage::RaftStateMachine};
 use server_kit::{failed_entry::FailedEntry, output::note, text::grouped};
 

@@ -10,7 +10,7 @@ use std::{
 };
 
 use anyhow::Context;
-use cluster_config::{CatalogNode, Layout};
+use cluster_layout::{CatalogNode, Layout};
 use server_kit::{http::Gate, security::Security, server};
 use tokio::{
     sync::{Semaphore, watch},

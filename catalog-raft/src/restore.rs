@@ -17,7 +17,7 @@ use anyhow::{Context, bail, ensure};
 use axum::http::Uri;
 use catalog_model::v2::Webhook;
 use catalog_net::Transport;
-use cluster_config::{CatalogNode, Layout};
+use cluster_layout::{CatalogNode, Layout};
 use rustix::{
     fs::{FlockOperation, flock},
     io::Errno,

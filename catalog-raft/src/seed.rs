@@ -22,7 +22,7 @@ use catalog_model::{
     v2::{Action, Command, NewItem, Outcome, ShopPatch},
 };
 use catalog_rules::View;
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use item_files::sets_parts;
 use openraft::{ServerState, async_runtime::watch::WatchReceiver};
 

@@ -1,11 +1,9 @@
-//! Reads, validates and edits layouts. A layout is the configuration file with a cluster's servers, addresses and
-//! settings.
+//! Runs a cluster on this machine, as processes or containers, and manages its run folder. The Make targets and the
+//! tests start servers through this crate. It sends no requests to the servers.
 
-pub mod file;
-pub mod folder;
-pub mod hint;
-pub mod layout;
-pub mod syntax;
-pub mod webhooks;
-
-pub use layout::{Archive, ArchiveUrl, CatalogNode, EdgeNode, Error, Layout, LogFormat, RaftTimes, Right, Roles, Tls};
+pub mod containers;
+pub mod examples;
+pub mod launch;
+pub mod run_files;
+pub mod run_folder;
+pub mod secure;

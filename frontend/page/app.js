@@ -1,14 +1,14 @@
 //! The main module: shows one of the views, and keeps one stream open for it.
 
-import { Basket } from "./basket.js";
-import { Book } from "./book.js";
-import { Books } from "./books.js";
-import { Catalogue } from "./catalogue.js";
-import { Cluster } from "./cluster.js";
-import { byId, clock, setAttr, setText } from "./dom.js";
-import { Health } from "./health.js";
-import { Orders } from "./orders.js";
-import { isClosed, isExample, onSettings, shopName } from "./settings.js";
+import { Basket } from "./shop/basket.js";
+import { Book } from "./shop/book.js";
+import { Books } from "./shop/books.js";
+import { Catalogue } from "./shop/catalogue.js";
+import { Cluster } from "./cluster/cluster.js";
+import { byId, clock, setAttr, setText } from "./shared/dom.js";
+import { Health } from "./shared/health.js";
+import { Orders } from "./shop/orders.js";
+import { isClosed, isExample, onSettings, shopName } from "./shared/settings.js";
 
 const VIEWS = ["shop", "basket", "orders", "admin", "cluster"];
 const TITLES = { shop: "", basket: "Basket · ", orders: "Orders · ", admin: "Admin · ", cluster: "Cluster · " };

@@ -10,7 +10,7 @@ use catalog_net::{
     client::{CatalogClient, ReplicaAddress},
     symptoms::Symptoms,
 };
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use http_api::dev_store::Losses;
 use order_link::{Orders, Server};
 use server_kit::{

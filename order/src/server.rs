@@ -3,7 +3,7 @@
 use std::{future::Future, sync::Arc, time::Duration};
 
 use catalog_net::TcpListener;
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use hyper_util::service::TowerToHyperService;
 use order_link::BATCH_PATH;
 use server_kit::{

@@ -14,7 +14,7 @@ use std::{
 
 use age::{secrecy::ExposeSecret, x25519::Identity};
 use anyhow::{Context, ensure};
-use local_cluster::launch::{ARCHIVER, Process};
+use cluster_config::launch::{ARCHIVER, Process};
 use serde_json::Value;
 use tempfile::TempDir;
 use tokio::process::Command;

@@ -11,7 +11,7 @@ use std::{
 };
 
 use anyhow::{Context, anyhow, bail, ensure};
-use local_cluster::launch::BINARIES;
+use cluster_config::launch::BINARIES;
 
 /// The client program that tests expect beside the servers.
 const EXAMPLE: &str = "released_client";

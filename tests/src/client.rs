@@ -91,7 +91,8 @@ impl Client {
     fn with_idle_connections(count: usize) -> Self {
         let http = reqwest::Client::builder()
             .no_proxy()
-            // One client serves many clusters, whose authorities change. `tests/security` has clients that check.
+            // One client serves many clusters, whose authorities change. `tests/suites/security` has clients that
+            // check.
             .tls_danger_accept_invalid_certs(true)
             .tcp_nodelay(true)
             .redirect(reqwest::redirect::Policy::none())

@@ -16,8 +16,8 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use cluster_config::Layout;
-use local_cluster::launch::{ARCHIVER, Cluster, Overrides, free_addresses};
+use cluster_config::launch::{ARCHIVER, Cluster, Overrides, free_addresses};
+use cluster_layout::Layout;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 pub use crate::binaries::binaries;
@@ -128,7 +128,7 @@ impl TestCluster {
         std::fs::write(&selector, options.toml(id, items.map(|(file, _)| file), &addresses)?)?;
         let selector = selector.to_str().context("a folder whose name is no text")?.to_owned();
         let mut cluster = Cluster { layout: Layout::load(&selector)?, selector, run_dir: folder, is_installed: false };
-        let token = if options.secure { local_cluster::secure::processes(&mut cluster)? } else { None };
+        let token = if options.secure { cluster_config::secure::processes(&mut cluster)? } else { None };
         secure::announce(&cluster.layout, token.as_deref());
         link_binaries(&binaries()?, &cluster.run_dir.join("bin"))?;
         let guard = Some(guard::start(&cluster.run_dir)?);
@@ -281,7 +281,7 @@ impl TestCluster {
 /// Hard links, where the file system allows them: copies would keep the disk busy whose syncs the servers wait for.
 fn link_binaries(from: &Path, to: &Path) -> anyhow::Result<()> {
     std::fs::create_dir_all(to)?;
-    for name in local_cluster::launch::BINARIES {
+    for name in cluster_config::launch::BINARIES {
         let (program, link) = (from.join(name), to.join(name));
         std::fs::hard_link(&program, &link).or_else(|_| std::fs::copy(&program, &link).map(drop))?;
     }

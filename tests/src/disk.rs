@@ -21,7 +21,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use local_cluster::launch::Cluster;
+use cluster_config::launch::Cluster;
 
 use self::control::Control;
 pub use self::{

@@ -1,7 +1,7 @@
 //! The harness for tests with real servers: clusters on free ports, an HTTP client, load, faults, and the checks that
 //! judge a run.
 //!
-//! It starts processes through `local_cluster::launch`, as `make up` does. It knows servers only by their addresses,
+//! It starts processes through `cluster_config::launch`, as `make up` does. It knows servers only by their addresses,
 //! files and process ids.
 
 pub mod archive;
@@ -16,7 +16,7 @@ pub mod history;
 pub mod lab;
 pub mod load;
 pub mod metrics;
-#[path = "../mutants/mutant.rs"]
+#[path = "../tools/mutants/mutant.rs"]
 pub mod mutant;
 pub mod net;
 pub mod observe;

@@ -10,7 +10,7 @@ use std::{
     time::Duration,
 };
 
-use local_cluster::launch::Cluster;
+use cluster_config::launch::Cluster;
 use tokio::{net::TcpListener, sync::watch};
 use tokio_util::task::AbortOnDropHandle;
 

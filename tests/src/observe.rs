@@ -9,7 +9,7 @@ use catalog_model::{
     v2::{Data, HoldQuery, OrderDetails, OrderQuery, ReadScope},
 };
 use catalog_net::client::{CatalogClient, Options, ReplicaAddress};
-use cluster_config::{CatalogNode, Layout};
+use cluster_layout::{CatalogNode, Layout};
 use serde::Deserialize;
 use tokio::time::Instant;
 use uuid::Uuid;

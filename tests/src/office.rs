@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use tokio::{task::JoinSet, time::Instant};
 
 use crate::{

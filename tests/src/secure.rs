@@ -9,7 +9,7 @@ use std::{
 };
 
 use catalog_net::{Stream, TcpStream, Transport};
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use rustls::{
     ClientConfig, RootCertStore,
     crypto::aws_lc_rs::default_provider,

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use cluster_config::EdgeNode;
+use cluster_layout::EdgeNode;
 use serde::Serialize;
 use tokio::time::Instant;
 

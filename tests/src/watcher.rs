@@ -16,7 +16,7 @@ use catalog_net::{
     client::{CatalogClient, Options, ReplicaAddress},
     watch::{Update, Watch},
 };
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use futures::{StreamExt, TryStreamExt, stream::BoxStream};
 use rand::{Rng, SeedableRng, rngs::StdRng};
 use serde::Deserialize;
@@ -129,7 +129,7 @@ impl Watchers {
 
 /// A client of the catalog that bypasses the proxies.
 pub fn direct_client(layout: &Layout) -> CatalogClient {
-    let peer = |node: &cluster_config::CatalogNode| ReplicaAddress {
+    let peer = |node: &cluster_layout::CatalogNode| ReplicaAddress {
         id: node.id,
         name: node.name.clone(),
         address: node.listen_peer.clone(),

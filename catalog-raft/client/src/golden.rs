@@ -1,6 +1,6 @@
 //! Pins the encoding of the stored types and of the messages that are not records. Each variant of an enum has a line.
 
-#[path = "../../model/src/golden.rs"]
+#[path = "../../../common/model/src/golden.rs"]
 mod keep;
 
 use std::sync::Arc;

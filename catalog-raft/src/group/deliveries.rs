@@ -7,7 +7,7 @@ use catalog_model::{
     v2::{Action, Command, Data, PausedBy, ReadScope, Webhook, WebhookProgress},
 };
 use catalog_net::next_tick;
-use cluster_config::webhooks::Guard;
+use cluster_layout::webhooks::Guard;
 use http_api::symptoms::Finding;
 use tokio::{sync::watch, time::Instant};
 use webhooks::{Counters, Http, Store, Subscription};

@@ -11,7 +11,7 @@ use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
     frame::{Connected, FrameReader, Purpose, ReplicaProgram, write_frame},
 };
-use cluster_config::{
+use cluster_layout::{
     Layout,
     hint::{self, TOOL},
 };

@@ -20,7 +20,7 @@ use catalog_model::{
     NodeId,
     encoding::{encode, encode_onto},
 };
-use cluster_config::{CatalogNode, hint};
+use cluster_layout::{CatalogNode, hint};
 use futures::future::join_all;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::{

@@ -15,7 +15,7 @@ use catalog_net::{
     client::{CatalogClient, members_of},
     next_tick,
 };
-use cluster_config::hint::TOOL;
+use cluster_layout::hint::TOOL;
 use futures::future::join_all;
 use openraft::{
     Instant as _,

@@ -9,7 +9,7 @@ use std::{
 use catalog_model::NodeId;
 use catalog_net::frame::ReplicaProgram;
 use catalog_rules::Level;
-use cluster_config::hint;
+use cluster_layout::hint;
 use tokio::time::{Instant, sleep};
 
 use super::old_clients::OldClients;

@@ -8,7 +8,7 @@ use catalog_model::{
     protocol::{Refusal, SnapshotAsked},
 };
 use catalog_net::next_tick;
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use openraft::{Instant as _, async_runtime::watch::WatchReceiver};
 use server_kit::server::SnapshotSignal;
 use tokio::{sync::Notify, time::sleep};

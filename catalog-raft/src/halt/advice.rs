@@ -2,7 +2,7 @@
 //! entry on which it failed.
 
 use catalog_model::protocol::Status;
-use cluster_config::hint::{self, TOOL, UPGRADE};
+use cluster_layout::hint::{self, TOOL, UPGRADE};
 use server_kit::failed_entry::{FailedEntry, RUNBOOK};
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -52,7 +52,7 @@ pub(super) fn allow_retry(data: &Path, entry: &FailedEntry) -> io::Result<()> {
 }
 
 fn write(data: &Path, note: &Note) -> io::Result<()> {
-    cluster_config::file::replace(&data.join(FILE), serde_json::to_vec_pretty(note)?, 0o600)
+    cluster_layout::file::replace(&data.join(FILE), serde_json::to_vec_pretty(note)?, 0o600)
 }
 
 /// Removes the record of the failed entry `index` once `state` includes that entry.

@@ -23,7 +23,7 @@ use catalog_net::{
     client::CatalogClient,
     frame::{self, HELLO_TIMEOUT, Purpose, Welcome},
 };
-use cluster_config::{CatalogNode, Layout};
+use cluster_layout::{CatalogNode, Layout};
 use futures::future::join_all;
 use http_api::{
     peer_refusals::HALTED_AT,

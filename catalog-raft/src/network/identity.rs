@@ -7,7 +7,7 @@ use catalog_net::{
     Transport,
     frame::{self, Connected, Hello, Purpose, ReplicaProgram},
 };
-use cluster_config::{CatalogNode, Layout};
+use cluster_layout::{CatalogNode, Layout};
 
 use super::{links::Links, transfers::Transfers};
 use crate::raft::newest_level;

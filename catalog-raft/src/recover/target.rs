@@ -194,7 +194,7 @@ pub(super) fn before_first_base(history: &History, target: impl std::fmt::Displa
 mod tests {
     use archive::{BaseName, HistoryId, Identities, Keys, Note, Recipients, Segment, Store};
     use catalog_rules::Level;
-    use cluster_config::ArchiveUrl;
+    use cluster_layout::ArchiveUrl;
     use tempfile::TempDir;
 
     use super::*;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Context;
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use openraft::{Config, SnapshotPolicy};
 
 use crate::group::archive_progress::MAX_KEPT_ENTRIES;

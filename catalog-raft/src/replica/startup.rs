@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::Context;
-use cluster_config::{CatalogNode, Layout, webhooks::Guard};
+use cluster_layout::{CatalogNode, Layout, webhooks::Guard};
 use futures::future::join_all;
 use openraft::{Config, async_runtime::watch::WatchReceiver};
 use server_kit::{

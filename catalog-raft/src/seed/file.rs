@@ -9,7 +9,7 @@ use std::{
 
 use anyhow::{Context, anyhow, bail, ensure};
 use catalog_model::{ItemNumber, v2::NewItem};
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use csv_core::ReadFieldResult;
 use item_files::{Currency, Faults, Found, Row, Rows, TOLD, WARNING, check_cost_currency};
 

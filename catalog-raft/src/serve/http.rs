@@ -26,7 +26,7 @@ use axum::{
 };
 use catalog_model::{Revision, protocol::Status};
 use catalog_net::TcpListener;
-use cluster_config::hint::TOOL;
+use cluster_layout::hint::TOOL;
 use http_api::{
     backend::Backend,
     dev_store,

@@ -78,14 +78,14 @@ async fn data_of_45ca76a_opens_and_replicas_continue_alike() {
     assert!(after.windows(2).all(|two| two[0] == two[1]), "{after:?}");
 }
 
-/// The hashes of later releases are checked by the recoveries from their archives, in `tests/e2e/released`.
+/// The hashes of later releases are checked by the recoveries from their archives, in `tests/suites/e2e/released`.
 #[tokio::test]
 async fn data_of_releases_without_an_archive_has_its_recorded_hash() {
     for (commit, revision, hash) in
         [("8f07379", 743, "cfb4c96f28c790fbdc48c47d90c92b32"), ("819eff5", 762, "ab96da77b3e5091f881bc7ff94519563")]
     {
         let dir = tempfile::tempdir().unwrap();
-        unpack_file(&format!("../tests/e2e/released/{commit}/run.tar.xz"), dir.path());
+        unpack_file(&format!("../tests/suites/e2e/released/{commit}/run.tar.xz"), dir.path());
         let (applied, state_hash, ..) = started(&dir.path().join("catalog-1")).await.state().summary();
         assert_eq!((applied, &*state_hash), (revision, hash), "{commit}");
     }
@@ -95,7 +95,7 @@ async fn data_of_releases_without_an_archive_has_its_recorded_hash() {
 async fn the_folders_of_releases_reconcile_at_the_newest_level() {
     for commit in ["8f07379", "819eff5", "4d57d33", "04c470f", "9a52a89", "531399e", "d3a2940"] {
         let dir = tempfile::tempdir().unwrap();
-        unpack_file(&format!("../tests/e2e/released/{commit}/run.tar.xz"), dir.path());
+        unpack_file(&format!("../tests/suites/e2e/released/{commit}/run.tar.xz"), dir.path());
         let mut machine = started(&dir.path().join("catalog-1")).await;
         let batch = Batch::encode(Level::NEWEST, &Commands::new(1_800_000_000_000, Vec::new()));
         let next = LogId::new_term_index(99, machine.state().applied() + 1);

@@ -8,7 +8,7 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use cluster_config::webhooks::{Guard, Target};
+use cluster_layout::webhooks::{Guard, Target};
 use reqwest::{
     Client,
     header::{CONTENT_TYPE, HeaderValue, RETRY_AFTER},

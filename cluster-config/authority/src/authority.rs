@@ -15,7 +15,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use cluster_config::{
+use cluster_layout::{
     Layout,
     file::{Replacement, unless_missing},
     folder::{create_private, hide_from_git},

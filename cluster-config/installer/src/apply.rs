@@ -27,9 +27,10 @@ use std::{
 };
 
 use anyhow::{Context, anyhow, bail, ensure};
-use cluster_config::{Layout, layout::edit};
+use cluster_layout::{Layout, layout::edit};
 use rustix::fs::{FlockOperation, flock};
-use server_kit::{outage::REOPEN, output::note, say};
+use server_kit::{output::note, say};
+use tool_kit::outage::REOPEN;
 
 pub use self::rescue::rescue;
 use self::{

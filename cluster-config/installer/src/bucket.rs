@@ -5,7 +5,7 @@ use std::{env, fs, path::Path};
 
 use anyhow::{Context, ensure};
 use archive::Variables;
-use cluster_config::{Layout, file::replace};
+use cluster_layout::{Layout, file::replace};
 use url::Url;
 
 use crate::{

@@ -11,7 +11,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use cluster_authority::Authority;
-use cluster_config::{
+use cluster_layout::{
     Layout,
     file::replace,
     folder::{create_private, hide_from_git},

@@ -9,7 +9,7 @@ use catalog_model::{
     protocol::ReadAt,
     v2::{Action, Command, Data, Outcome, ReadScope, ShopPatch},
 };
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use server_kit::security::transport::{catalog_client, of_tool};
 use tokio::time::Instant;
 

@@ -10,7 +10,7 @@ use std::{
 use age::secrecy::ExposeSecret;
 use anyhow::{Context, bail, ensure};
 use cluster_authority::Authority;
-use cluster_config::{
+use cluster_layout::{
     ArchiveUrl, Layout, Right,
     file::replace,
     folder::hide_from_git,

@@ -8,8 +8,9 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use cluster_config::Layout;
-use server_kit::{outage::REOPEN, probe, say};
+use cluster_layout::Layout;
+use server_kit::say;
+use tool_kit::{outage::REOPEN, probe};
 
 use crate::{
     bundle::{self, Bundle},
@@ -106,7 +107,7 @@ impl Install {
             has_any_data: contents == Contents::Data || !data::folders()?.is_empty(),
             may_set_aside: self.restore.set_aside,
             has_existed: machine.installed.is_some() || !machine.layout.retired.is_empty(),
-            newest_voter: statuses.into_values().flat_map(|status| status.voters).max(),
+            newest_voter: statuses.into_values().flat_map(|status| status.raft.voters).max(),
         };
         facts.decide()
     }

@@ -24,7 +24,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use cluster_config::{CatalogNode, Layout};
+use cluster_layout::{CatalogNode, Layout};
 use server_kit::say;
 use tempfile::TempDir;
 

@@ -11,7 +11,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use cluster_authority::Authority;
-use cluster_config::{Layout, file::replace, folder::create_private};
+use cluster_layout::{Layout, file::replace, folder::create_private};
 use cluster_tls::AUTHORITIES;
 use server_kit::{say, security::token_file::Contents};
 

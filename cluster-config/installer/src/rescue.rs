@@ -15,8 +15,9 @@ use std::{
 
 use anyhow::{Context, ensure};
 use archive::{History, HistoryId, Store};
-use cluster_config::{ArchiveUrl, Layout, file::unless_missing};
-use server_kit::{examination::Examination, failed_entry::blocked_line, outage::REOPEN, say};
+use cluster_layout::{ArchiveUrl, Layout, file::unless_missing};
+use server_kit::{examination::Examination, failed_entry::blocked_line, say};
+use tool_kit::outage::REOPEN;
 
 pub use self::decision::{Folder, Plan, Survey, refuse_missing};
 pub use crate::machine::aside::new_name as new_aside_name;
@@ -125,6 +126,6 @@ pub fn read_plan<T: serde::de::DeserializeOwned>(path: &Path) -> anyhow::Result<
 
 pub fn write_plan(folder: &Path, plan: &impl serde::Serialize) -> anyhow::Result<()> {
     let path = folder.join(PLAN);
-    let written = cluster_config::file::replace(&path, serde_json::to_vec_pretty(plan)?, 0o600);
+    let written = cluster_layout::file::replace(&path, serde_json::to_vec_pretty(plan)?, 0o600);
     written.with_context(|| format!("cannot write {}", path.display()))
 }

@@ -18,7 +18,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use serde_json::{Value, json};
 use server_kit::{say, security::token_file, text::shown_json};
 

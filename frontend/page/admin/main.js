@@ -1,40 +1,40 @@
 //! The Admin view: its layout, and the router that maps each address to a page.
 
-import { byId, h, setAttr, setText } from "../dom.js";
-import { hasShipments, loadSettings, onSettings, refreshSettings } from "../settings.js";
-import { onToken } from "../token.js";
-import { account, loadAccess, locked, may } from "./access.js";
+import { byId, h, setAttr, setText } from "../shared/dom.js";
+import { hasShipments, loadSettings, onSettings, refreshSettings } from "../shared/settings.js";
+import { onToken } from "../shared/token.js";
+import { account, loadAccess, locked, may } from "./store/access.js";
 import { AddressBar } from "./address-bar.js";
 import { startSale } from "./counter/new-order.js";
-import { closeDialog } from "./dialogs.js";
-import { holdsPage } from "./holds.js";
-import { icon } from "./icons.js";
-import { importPage } from "./import.js";
-import { itemPage } from "./item.js";
-import { itemsPage } from "./items.js";
-import { refreshPanels } from "./live.js";
-import { orderPage } from "./order.js";
-import { ordersPage } from "./orders.js";
-import { overviewPage } from "./overview.js";
+import { closeDialog } from "./ui/dialogs.js";
+import { holdsPage } from "./holds/holds.js";
+import { icon } from "./ui/icons.js";
+import { importPage } from "./import/import.js";
+import { itemPage } from "./item/item.js";
+import { itemsPage } from "./items/items.js";
+import { refreshPanels } from "./store/live.js";
+import { orderPage } from "./orders/order.js";
+import { ordersPage } from "./orders/orders.js";
+import { overviewPage } from "./overview/overview.js";
 import { isPacker, packingPage, toShipPage } from "./packing/to-ship.js";
-import { closedNotice, drawClosedNotice } from "./reopening.js";
+import { closedNotice, drawClosedNotice } from "./settings/reopening.js";
 import { reportsPage } from "./reports/page.js";
-import { Problem } from "./requests.js";
+import { Problem } from "./store/requests.js";
 import { guardScans } from "./scan/guard.js";
 import { scanPage } from "./scan/page.js";
 import { forgetUnusedScans } from "./scan/routing.js";
-import { settingsPage } from "./settings.js";
-import { warningNotices } from "./warnings.js";
-import { webhooksPage } from "./webhooks.js";
-import { address, blank, link, toast, toasts } from "./widgets.js";
-import { unconfirmedNotices } from "./writes.js";
+import { settingsPage } from "./settings/settings.js";
+import { warningNotices } from "./store/warnings.js";
+import { webhooksPage } from "./settings/webhooks.js";
+import { address, blank, link, toast, toasts } from "./ui/widgets.js";
+import { unconfirmedNotices } from "./store/writes.js";
 
 /** @typedef {import("./page-types.js").Page} Page */
 /** @typedef {(page: Page, id: string) => import("./page-types.js").Child[]} Render */
 
 /**
  * The sections of the admin. A user needs any one of a section's `rights` to open the section.
- * @type {{path: string, name: string, symbol: import("./icons.js").Icon, rights: string[], list: Render, detail?:
+ * @type {{path: string, name: string, symbol: import("./ui/icons.js").Icon, rights: string[], list: Render, detail?:
  *   Render, isOffered?: () => boolean}[]}
  */
 const SECTIONS = [

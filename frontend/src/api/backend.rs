@@ -81,7 +81,7 @@ impl Backend for Front {
     }
 
     fn webhook_refusal(&self, url: &str) -> Option<String> {
-        cluster_config::webhooks::Guard::of(&self.layout).target(url).err()
+        cluster_layout::webhooks::Guard::of(&self.layout).target(url).err()
     }
 
     fn image_origins(&self) -> &[String] {

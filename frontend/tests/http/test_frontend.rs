@@ -3,7 +3,7 @@
 use std::{path::Path, sync::Arc, time::Duration};
 
 use catalog_model::{Item, Version};
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use frontend::{front::Front, server};
 use reqwest::{Method, RequestBuilder, Response};
 use server_kit::security::Security;

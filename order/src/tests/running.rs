@@ -2,7 +2,7 @@
 
 use std::{path::Path, time::Duration};
 
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use reqwest::{Client, Method, RequestBuilder, Response, StatusCode};
 use tokio::{net::TcpListener, sync::oneshot, task::JoinHandle, time::Instant};
 

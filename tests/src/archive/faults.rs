@@ -6,7 +6,7 @@
 use std::{collections::BTreeSet, fs, path::PathBuf, process::Stdio, time::Duration};
 
 use anyhow::{Context, ensure};
-use local_cluster::launch::ARCHIVER;
+use cluster_config::launch::ARCHIVER;
 use rand::{
     Rng, SeedableRng,
     rngs::StdRng,

@@ -8,7 +8,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use local_cluster::launch::{Process, free_addresses};
+use cluster_config::launch::{Process, free_addresses};
 use rand::{
     SeedableRng,
     distr::{Alphanumeric, SampleString},

@@ -18,9 +18,9 @@ use serde::Deserialize;
 use server_kit::say;
 
 /// Has a patch for each variant, named as it is.
-const PATCHES: &str = "tests/mutants";
-/// Before the name of a test of `tests/faults`, at the top of a patch: what chance would need long for, it finds at
-/// once.
+const PATCHES: &str = "tests/tools/mutants";
+/// Before the name of a test of `tests/suites/faults`, at the top of a patch: what chance would need long for, it finds
+/// at once.
 const HUNTED_BY: &str = "Hunted by ";
 /// Before the arguments of `simulate`, for a bug that only exact time shows.
 const SIMULATED_WITH: &str = "Simulated with ";
@@ -285,7 +285,7 @@ mod tests {
 
     #[test]
     fn a_check_or_a_claim_is_a_proof_and_a_wait_in_vain_is_none() {
-        let panic = "\nthread 'disk::a_vote' (17) panicked at tests/faults/disk.rs:1:1:\n";
+        let panic = "\nthread 'disk::a_vote' (17) panicked at tests/suites/faults/disk.rs:1:1:\n";
         let broken = |what: &str| format!("{panic}promises were broken:\n{what}\nnote: run with more\n");
         assert_eq!(proofs(&broken("no_double: twice\nliveness: late")), ["no_double"]);
         assert!(proofs(&broken("liveness: late\njudged: not")).is_empty());

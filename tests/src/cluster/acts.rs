@@ -23,7 +23,7 @@ impl TestCluster {
     /// # Panics
     /// When they have founded none yet.
     pub fn permit_new_store(&self) {
-        std::fs::remove_file(self.data(local_cluster::run_files::FOUNDED)).expect("the note of the first store");
+        std::fs::remove_file(self.data(cluster_config::run_files::FOUNDED)).expect("the note of the first store");
     }
 
     /// SIGKILL for several nodes at the same time.

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use serde::Serialize;
 

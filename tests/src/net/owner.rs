@@ -12,7 +12,7 @@ use std::{
     time::Instant,
 };
 
-use local_cluster::launch::{Cluster, Process};
+use cluster_config::launch::{Cluster, Process};
 use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
 use tokio::{sync::Mutex, task::spawn_blocking};
 

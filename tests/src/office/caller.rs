@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use rand::{Rng, SeedableRng, rngs::StdRng};
 use reqwest::Method;
 use serde::de::DeserializeOwned;

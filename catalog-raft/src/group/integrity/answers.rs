@@ -4,7 +4,7 @@ use std::io;
 
 use catalog_model::encoding::{decode_first, encode, encode_onto};
 use catalog_net::frame::ReplicaProgram;
-use cluster_config::hint::{self, TOOL};
+use cluster_layout::hint::{self, TOOL};
 use openraft::async_runtime::watch::WatchReceiver;
 
 use super::{

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use catalog_model::{NodeId, Revision};
-use cluster_config::hint;
+use cluster_layout::hint;
 use serde::{Deserialize, Serialize};
 
 use crate::{disk::Start, raft::Membership};

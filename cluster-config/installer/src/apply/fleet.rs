@@ -7,7 +7,7 @@ use std::{
 
 use anyhow::Context;
 use cluster_authority::Authority;
-use cluster_config::{CatalogNode, Layout};
+use cluster_layout::{CatalogNode, Layout};
 use serde::de::DeserializeOwned;
 use server_kit::say;
 

@@ -94,7 +94,7 @@ fn start(fleet: &Fleet, member: &Member, wanted: Start, may_set_aside: bool, vot
 
 #[cfg(test)]
 mod tests {
-    use cluster_config::Layout;
+    use cluster_layout::Layout;
 
     use super::*;
     use crate::{bundle::Bundle, step::messages::Report};

@@ -4,7 +4,7 @@
 use std::{fs, path::Path};
 
 use anyhow::{Context, ensure};
-use cluster_config::{CatalogNode, Layout, layout::edit};
+use cluster_layout::{CatalogNode, Layout, layout::edit};
 
 use super::fleet::Fleet;
 use crate::{bundle, host, machine::plan::Contents};

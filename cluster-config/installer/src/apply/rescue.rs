@@ -12,7 +12,7 @@ use std::{
 };
 
 use anyhow::{Context, anyhow, ensure};
-use cluster_config::{Layout, layout::edit};
+use cluster_layout::{Layout, layout::edit};
 use server_kit::say;
 
 use super::{

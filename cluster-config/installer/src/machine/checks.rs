@@ -10,7 +10,7 @@ use std::{
 
 use anyhow::{Context, bail, ensure};
 use archive::{History, Recipients, Store, other_writer};
-use cluster_config::{ArchiveUrl, Layout};
+use cluster_layout::{ArchiveUrl, Layout};
 use server_kit::say;
 
 use super::{

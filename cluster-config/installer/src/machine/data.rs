@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use cluster_config::{CatalogNode, Layout};
+use cluster_layout::{CatalogNode, Layout};
 
 use super::{
     plan::Contents,

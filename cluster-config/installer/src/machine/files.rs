@@ -10,7 +10,7 @@ use std::{
 };
 
 use anyhow::Context;
-use cluster_config::{
+use cluster_layout::{
     Layout,
     file::{Replacement, replace, unless_missing},
 };

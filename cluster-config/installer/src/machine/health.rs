@@ -3,16 +3,17 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{anyhow, ensure};
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use futures::future::join_all;
 use server_kit::{
-    probe, say,
+    say,
     security::{inspect, report, token_file, transport},
 };
 use tokio::{
     net::TcpStream,
     time::{sleep, timeout},
 };
+use tool_kit::probe;
 
 use super::{Machine, units};
 use crate::bundle;

@@ -1,7 +1,7 @@
 //! Decides whether a machine's replica starts with its own data, as a new store, or from a backup.
 
 use anyhow::{bail, ensure};
-use cluster_config::CatalogNode;
+use cluster_layout::CatalogNode;
 use serde::{Deserialize, Serialize};
 
 use super::system::DATA;
@@ -78,7 +78,7 @@ impl Facts<'_> {
 
 #[cfg(test)]
 mod tests {
-    use cluster_config::Layout;
+    use cluster_layout::Layout;
 
     use super::*;
 

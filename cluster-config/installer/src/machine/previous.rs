@@ -10,7 +10,7 @@ use std::{
 };
 
 use anyhow::Context;
-use cluster_config::file::{Replacement, replace};
+use cluster_layout::file::{Replacement, replace};
 use serde::{Deserialize, Serialize};
 
 use super::{

@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use cluster_config::{file::replace, file::unless_missing};
+use cluster_layout::{file::replace, file::unless_missing};
 use cluster_tls::sha256;
 use serde::{Deserialize, Serialize};
 use server_kit::security::token_file::Removals;

@@ -20,7 +20,7 @@ use std::{
 };
 
 use anyhow::ensure;
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use cluster_tls::sha256;
 use server_kit::security::{
     removed_tokens,

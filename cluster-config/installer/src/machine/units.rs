@@ -9,7 +9,7 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use cluster_config::{ArchiveUrl, Layout, file::replace, hint::unit};
+use cluster_layout::{ArchiveUrl, Layout, file::replace, hint::unit};
 use rustix::time::{ClockId, clock_gettime};
 use server_kit::{say, server::status_text};
 

@@ -9,7 +9,7 @@
 mod tests;
 
 use anyhow::{Context, bail, ensure};
-use cluster_config::hint::{FORCE, TOOL, UPGRADE};
+use cluster_layout::hint::{FORCE, TOOL, UPGRADE};
 use serde::{Deserialize, Serialize};
 use server_kit::{
     examination::Examination,

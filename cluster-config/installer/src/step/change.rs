@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
 use anyhow::{Context, anyhow, bail};
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use server_kit::{say, security::transport};
 use tokio::time::{Instant, sleep};
 

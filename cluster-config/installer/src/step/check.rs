@@ -3,11 +3,9 @@
 use std::path::Path;
 
 use anyhow::ensure;
-use cluster_config::Layout;
-use server_kit::{
-    probe,
-    security::{inspect, report::local_authorities, transport},
-};
+use cluster_layout::Layout;
+use server_kit::security::{inspect, report::local_authorities, transport};
+use tool_kit::probe;
 
 use super::messages::Report;
 use crate::{
@@ -123,7 +121,7 @@ async fn look_at_replica(machine: &Machine, report: &mut Report) -> anyhow::Resu
     for _ in 0..3 {
         if let Some(status) = probe::status(before, &replica.name).await {
             report.is_leader = status.role == "leader";
-            report.voters = status.voters;
+            report.voters = status.raft.voters;
             let own =
                 Layout { catalogs: vec![replica.clone()], orders: Vec::new(), frontends: Vec::new(), ..before.clone() };
             let reports = inspect::reports(&own, &transport::of_tool(before)?, None).await;

@@ -3,7 +3,7 @@
 use std::{path::Path, process::Command};
 
 use anyhow::Context;
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use serde_json::{Value, json};
 
 use super::messages::RescueStep;

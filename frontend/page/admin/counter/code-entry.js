@@ -1,13 +1,13 @@
 //! The field in which the lines of an order, a kit or a return are entered: each scan adds a unit, and a name finds its
 //! product. Codes are looked up in order, and one that cannot be added stays in sight until somebody deals with it.
 
-import { h, many, setAttr, setText } from "../../dom.js";
-import { Invalid, inputOf, invalid, textField } from "../fields.js";
-import { isolateQuoted } from "../format.js";
-import { Problem } from "../requests.js";
+import { h, many, setAttr, setText } from "../../shared/dom.js";
+import { Invalid, inputOf, invalid, textField } from "../ui/fields.js";
+import { isolateQuoted } from "../ui/format.js";
+import { Problem } from "../store/requests.js";
 import { scannerIdle } from "../scan/guard.js";
 import { sound } from "../scan/signals.js";
-import { actions, button } from "../widgets.js";
+import { actions, button } from "../ui/widgets.js";
 
 /**
  * Something that a code or a name can mean. `add` adds one unit and returns a confirmation, or throws `Invalid`.

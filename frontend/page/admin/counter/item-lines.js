@@ -1,18 +1,18 @@
 //! Lines of items from the catalogue: what an order sells, or the parts of a kit.
 
-import { count, h, isolated, setAttr, setText } from "../../dom.js";
-import { currency, money } from "../../settings.js";
-import { partTitle } from "../../sold.js";
-import { fullTitle } from "../../variants.js";
-import { MAX_UNITS, amountField, inputOf, invalid, unitsField } from "../fields.js";
-import { decimal } from "../format.js";
-import { findItems } from "../item-search.js";
+import { count, h, isolated, setAttr, setText } from "../../shared/dom.js";
+import { currency, money } from "../../shared/settings.js";
+import { partTitle } from "../../shared/sold.js";
+import { fullTitle } from "../../shared/variants.js";
+import { MAX_UNITS, amountField, inputOf, invalid, unitsField } from "../ui/fields.js";
+import { decimal } from "../ui/format.js";
+import { findItems } from "../ui/item-search.js";
 import { findByCode, findByNumbers } from "../scan/lookup.js";
-import { button } from "../widgets.js";
+import { button } from "../ui/widgets.js";
 import { CodeEntry, MAX_CHOICES } from "./code-entry.js";
 import { announce, lineRow } from "./line-form.js";
 
-/** @typedef {import("../fields.js").Field} Field */
+/** @typedef {import("../ui/fields.js").Field} Field */
 /**
  * An item as a line knows it. A kit's part has no `cost` until it has been read, nor if it was withdrawn.
  * @typedef {Partial<import("../types.js").Item> & {item_number: number, title: string}} Item
@@ -59,8 +59,8 @@ export class ItemLines {
 
   /**
    * @param {"order" | "kit"} purpose
-   * @param {{parts?: import("../../sold.js").Part[], hasTotals?: boolean}} options with `hasTotals`, a line's amount
-   * can be typed
+   * @param {{parts?: import("../../shared/sold.js").Part[], hasTotals?: boolean}} options with `hasTotals`, a line's
+   * amount can be typed
    */
   constructor(purpose, { parts = [], hasTotals = false } = {}) {
     this.#purpose = purpose;

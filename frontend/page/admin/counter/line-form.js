@@ -1,8 +1,8 @@
 //! The dialog and the rows that orders, kits and returns share.
 
-import { h, setText } from "../../dom.js";
-import { openForm } from "../dialogs.js";
-import { patch } from "../live.js";
+import { h, setText } from "../../shared/dom.js";
+import { openForm } from "../ui/dialogs.js";
+import { patch } from "../store/live.js";
 
 /** @typedef {import("../page-types.js").Child} Child */
 /** @typedef {import("./code-entry.js").CodeEntry} CodeEntry */

@@ -1,14 +1,14 @@
 //! The form with which staff record a sale, at the counter or by telephone, with what the customer really pays.
 
-import { h, isolated } from "../../dom.js";
-import { hasShipments, money } from "../../settings.js";
-import { may } from "../access.js";
-import { checkField, discountField, invalid, selectField, textField, valuesOf } from "../fields.js";
-import { balance } from "../format.js";
-import { loadLocations, locationChoices } from "../locations.js";
-import { orderName } from "../purchases.js";
+import { h, isolated } from "../../shared/dom.js";
+import { hasShipments, money } from "../../shared/settings.js";
+import { may } from "../store/access.js";
+import { checkField, discountField, invalid, selectField, textField, valuesOf } from "../ui/fields.js";
+import { balance } from "../ui/format.js";
+import { loadLocations, locationChoices } from "../store/locations.js";
+import { orderName } from "../orders/purchases.js";
 import { takeScans } from "../scan/routing.js";
-import { address, button } from "../widgets.js";
+import { address, button } from "../ui/widgets.js";
 import { ItemLines } from "./item-lines.js";
 import { COUNTER_KEY, announce, openLineForm, withKey } from "./line-form.js";
 import { clearOutcome, showOutcome } from "./outcome.js";
@@ -16,7 +16,7 @@ import { causeOfRefusal } from "./refusals.js";
 import { twinField } from "./twin-field.js";
 
 /** @typedef {import("../types.js").Order} Order */
-/** @typedef {import("../fields.js").Field} Field */
+/** @typedef {import("../ui/fields.js").Field} Field */
 /**
  * A return that a new order is set against. The store records both at their full amounts.
  * @typedef {{order: Order, worth: number}} Exchange

@@ -1,7 +1,7 @@
 //! The notice on an order's page that says what to take or pay back after a sale or a return. Unlike a toast, it stays
 //! while the money changes hands.
 
-import { h } from "../../dom.js";
+import { h } from "../../shared/dom.js";
 
 const notice = h("div", { class: "counter-outcome", role: "status" });
 /** The order whose page is about to open, and is to keep the notice. */

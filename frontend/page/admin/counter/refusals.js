@@ -1,11 +1,11 @@
 //! Says why the store has refused a sale, and what to do at the counter. The store's own text names items by number,
 //! and is written for developers.
 
-import { count } from "../../dom.js";
-import { dateTime } from "../format.js";
+import { count } from "../../shared/dom.js";
+import { dateTime } from "../ui/format.js";
 
 /**
- * @param {import("../requests.js").Problem} problem
+ * @param {import("../store/requests.js").Problem} problem
  * @param {(number: number) => string | undefined} titleOf
  * @param {boolean} hasLocations whether the form has the field "Sold from"
  * @returns {string | undefined} nothing if the store's own text must do

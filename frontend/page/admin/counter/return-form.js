@@ -1,17 +1,17 @@
 //! The form that records a return. It shows what to pay back, and afterwards offers an exchange.
 
-import { many } from "../../dom.js";
-import { currency, money } from "../../settings.js";
-import { partsOf, soldLines } from "../../sold.js";
-import { fullTitle } from "../../variants.js";
-import { may } from "../access.js";
-import { checkField, invalid, reasonField, selectField, valuesOf } from "../fields.js";
-import { locationChoices } from "../locations.js";
-import { REFUNDS, SHIPMENTS, checkUnchanged } from "../order-changes.js";
-import { newWarningRemark } from "../order-warnings.js";
+import { many } from "../../shared/dom.js";
+import { currency, money } from "../../shared/settings.js";
+import { partsOf, soldLines } from "../../shared/sold.js";
+import { fullTitle } from "../../shared/variants.js";
+import { may } from "../store/access.js";
+import { checkField, invalid, reasonField, selectField, valuesOf } from "../ui/fields.js";
+import { locationChoices } from "../store/locations.js";
+import { REFUNDS, SHIPMENTS, checkUnchanged } from "../orders/order-changes.js";
+import { newWarningRemark } from "../orders/order-warnings.js";
 import { lineOf } from "../packing/parcels.js";
-import { orderName, returnedTotal, unitsIn } from "../purchases.js";
-import { button, toast } from "../widgets.js";
+import { orderName, returnedTotal, unitsIn } from "../orders/purchases.js";
+import { button, toast } from "../ui/widgets.js";
 import { openLineForm } from "./line-form.js";
 import { newOrder } from "./new-order.js";
 import { showOutcome } from "./outcome.js";
@@ -21,7 +21,7 @@ import { returnWorth } from "./return-worth.js";
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../types.js").Location} Location */
 
-/** @type {(order: Order, locations: Location[]) => import("../fields.js").Field[]} */
+/** @type {(order: Order, locations: Location[]) => import("../ui/fields.js").Field[]} */
 function optionFields(order, locations) {
   const isMixed = order.fulfilment === "partly-shipped";
   const restock = checkField("restock", "Put back into stock", true, "Turn this off for damaged or missing goods.");
@@ -36,7 +36,7 @@ function optionFields(order, locations) {
 
 /**
  * Foresees the question whether the units were shipped: an item has both kinds, and not all of them come back.
- * @type {(order: Order, units: number[][]) => import("../writes.js").Doubt[]}
+ * @type {(order: Order, units: number[][]) => import("../store/writes.js").Doubt[]}
  */
 function doubtsAbout(order, units) {
   const back = soldLines(order).flatMap((line, at) =>

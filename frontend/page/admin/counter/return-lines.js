@@ -1,19 +1,19 @@
 //! The lines of a return: units of an order's line, whole kits, or single parts of kits.
 
-import { count, h, isolated, many } from "../../dom.js";
-import { money } from "../../settings.js";
-import { keptOf, keptOfPart, partTitle, partsOf, soldLines, unitPrice } from "../../sold.js";
-import { lineTitle } from "../../variants.js";
-import { may } from "../access.js";
-import { inputOf, invalid, unitsField } from "../fields.js";
-import { lineLabel } from "../purchases.js";
+import { count, h, isolated, many } from "../../shared/dom.js";
+import { money } from "../../shared/settings.js";
+import { keptOf, keptOfPart, partTitle, partsOf, soldLines, unitPrice } from "../../shared/sold.js";
+import { lineTitle } from "../../shared/variants.js";
+import { may } from "../store/access.js";
+import { inputOf, invalid, unitsField } from "../ui/fields.js";
+import { lineLabel } from "../orders/purchases.js";
 import { findByCode } from "../scan/lookup.js";
 import { CodeEntry, MAX_CHOICES, hasWords } from "./code-entry.js";
 import { announce, lineRow } from "./line-form.js";
 
-/** @typedef {import("../../sold.js").SoldLine} SoldLine */
-/** @typedef {import("../../sold.js").Part} Part */
-/** @typedef {import("../fields.js").Field} Field */
+/** @typedef {import("../../shared/sold.js").SoldLine} SoldLine */
+/** @typedef {import("../../shared/sold.js").Part} Part */
+/** @typedef {import("../ui/fields.js").Field} Field */
 /** @typedef {{line?: string, item_number?: number, quantity: number}} ReturnLine */
 /**
  * A field for units: of a whole line, or of one `part` of its kit. `at` is the line's position in the order.

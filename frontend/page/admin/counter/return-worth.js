@@ -1,11 +1,11 @@
 //! Calculates what a return will be worth, by the store's rules in `catalog-raft/rules/src/baskets`. A test compares
 //! the two on random orders. The arithmetic is in BigInt, because the products can exceed what a number holds exactly.
 
-import { partsOf, soldLines } from "../../sold.js";
-import { netOf } from "../purchases.js";
+import { partsOf, soldLines } from "../../shared/sold.js";
+import { netOf } from "../orders/purchases.js";
 
 /** @typedef {import("../types.js").Order} Order */
-/** @typedef {import("../../sold.js").SoldLine} SoldLine */
+/** @typedef {import("../../shared/sold.js").SoldLine} SoldLine */
 
 /** @type {(numbers: bigint[]) => bigint} */
 const sum = (numbers) => numbers.reduce((all, one) => all + one, 0n);

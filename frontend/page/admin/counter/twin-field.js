@@ -1,11 +1,11 @@
 //! The question for an order that equals an unconfirmed one. It may be that order, entered again, or the next customer
 //! may buy the same. A guess would record one sale twice, or two sales once.
 
-import { newKey } from "../../api.js";
-import { choiceField } from "../fields.js";
-import { unconfirmedTwin } from "../writes.js";
+import { newKey } from "../../shared/api.js";
+import { choiceField } from "../ui/fields.js";
+import { unconfirmedTwin } from "../store/writes.js";
 
-/** @typedef {import("../writes.js").Write} Write */
+/** @typedef {import("../store/writes.js").Write} Write */
 
 const ANSWERS = [["same", "The same sale, entered again"], ["another", "Another sale"]];
 const QUESTION = "Not placed yet: an earlier order with the same lines was not confirmed, and may have been saved. Say under “This order is” whether this is the same sale.";

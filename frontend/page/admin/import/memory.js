@@ -2,7 +2,7 @@
 //! is remembered. Line numbers are not, and neither are answers about amounts, stock or locations, because the next
 //! file has other rows.
 
-import { currency, shopName } from "../../settings.js";
+import { currency, shopName } from "../../shared/settings.js";
 import { listsAllHeadings } from "./headings.js";
 import { NONE } from "./reading.js";
 

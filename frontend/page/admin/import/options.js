@@ -1,6 +1,6 @@
 //! The user's choices for an import, and the controls for those that are not part of the reading.
 
-import { h } from "../../dom.js";
+import { h } from "../../shared/dom.js";
 import { Reading } from "./reading.js";
 import { CONTROLS, OPTIONS } from "./terms.js";
 

@@ -1,11 +1,11 @@
 //! Shows what is wrong with a file, or what importing it would do.
 
-import { count, h, many } from "../../dom.js";
-import { imageOrigins } from "../../settings.js";
-import { may } from "../access.js";
-import { saveCsv } from "../files.js";
-import { editSettings } from "../settings.js";
-import { actions, badge, button, card, muted, stats, table } from "../widgets.js";
+import { count, h, many } from "../../shared/dom.js";
+import { imageOrigins } from "../../shared/settings.js";
+import { may } from "../store/access.js";
+import { saveCsv } from "../ui/files.js";
+import { editSettings } from "../settings/settings.js";
+import { actions, badge, button, card, muted, stats, table } from "../ui/widgets.js";
 import { inPageTerms, lineName } from "./terms.js";
 
 /** @typedef {import("../types.js").ImportPreview} Preview */

@@ -1,7 +1,7 @@
 //! Shows how a file is read, with the controls to change that: its sheets, its columns and its headings.
 
-import { h, many } from "../../dom.js";
-import { badge, button, card, muted } from "../widgets.js";
+import { h, many } from "../../shared/dom.js";
+import { badge, button, card, muted } from "../ui/widgets.js";
 import { LINES_PATTERN, hasOneCell, listsAllHeadings } from "./headings.js";
 import { menuEntries, withControl } from "./options.js";
 import { NONE } from "./reading.js";

@@ -1,14 +1,14 @@
 //! Sends the requests of a preview that the user has confirmed.
 
-import { count, h, many } from "../../dom.js";
-import { BatchSize } from "../batch-size.js";
-import { runJob } from "../job.js";
-import { link } from "../widgets.js";
+import { count, h, many } from "../../shared/dom.js";
+import { BatchSize } from "./batch-size.js";
+import { runJob } from "../store/job.js";
+import { link } from "../ui/widgets.js";
 import { skippedRowsButton } from "./preview.js";
 import { lineName } from "./terms.js";
 
 /** @typedef {import("../types.js").ImportPreview} Preview */
-/** @typedef {import("../requests.js").Problem} Problem */
+/** @typedef {import("../store/requests.js").Problem} Problem */
 
 const ASK_AGAIN = "The store has changed since the preview. Choose the file again, and answer what it asks.";
 /**
@@ -39,7 +39,7 @@ const ADVICE = {
  * @param {string[]} remarks
  * @param {Skipped} skipped
  * @param {BatchSize} batchSize
- * @returns {import("../job.js").Step}
+ * @returns {import("../store/job.js").Step}
  */
 function stepOf({ lines, sheets, key, ...write }, remarks, skipped, batchSize) {
   const nameOf = (/** @type {number} */ index) => lineName({ line: lines[index], sheet: sheets?.[index] });

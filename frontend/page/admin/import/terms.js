@@ -1,6 +1,6 @@
 //! The page's names for the meanings of columns and for the import options, and the server's messages in those names.
 
-import { ITEM_FIELDS } from "../item-fields.js";
+import { ITEM_FIELDS } from "../item/item-fields.js";
 
 /** The labels of the meanings that most files need, which a column's menu offers first. */
 export const COMMON = new Map(Object.entries({

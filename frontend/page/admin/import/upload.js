@@ -1,9 +1,9 @@
 //! A chosen file with the user's choices for it. Fetches its previews, and starts from a remembered reading.
 
-import { may } from "../access.js";
-import { transfer } from "../files.js";
-import { loadLocations, locationChoices } from "../locations.js";
-import { Problem, retrying } from "../requests.js";
+import { may } from "../store/access.js";
+import { transfer } from "../ui/files.js";
+import { loadLocations, locationChoices } from "../store/locations.js";
+import { Problem, retrying } from "../store/requests.js";
 import { apply, forget, keyOf, memoryOf, recall, remember } from "./memory.js";
 import { ImportOptions } from "./options.js";
 import { Reading } from "./reading.js";

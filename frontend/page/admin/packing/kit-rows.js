@@ -2,15 +2,15 @@
 //! does not know which order line a shipped unit belongs to. Each parcel in turn is assigned complete kits first, then
 //! loose units, and then incomplete kits.
 
-import { count, h } from "../../dom.js";
-import { keptOfPart, partsOf } from "../../sold.js";
-import { fullTitle } from "../../variants.js";
-import { goodsOf, unitsIn } from "../purchases.js";
+import { count, h } from "../../shared/dom.js";
+import { keptOfPart, partsOf } from "../../shared/sold.js";
+import { fullTitle } from "../../shared/variants.js";
+import { goodsOf, unitsIn } from "../orders/purchases.js";
 import { byItem, dueAt, sourcesOf, without } from "./parcels.js";
 
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../types.js").UnitsOfItem} Units */
-/** @typedef {import("../../sold.js").SoldLine} SoldLine */
+/** @typedef {import("../../shared/sold.js").SoldLine} SoldLine */
 /**
  * The units of one item that an order line still needs. `each` is the number of units in one kit.
  * @typedef {{item_number: number, each: number, left: number}} Need

@@ -1,25 +1,25 @@
 //! What the pick list and the packing slips have in common: sheets, their tables, and the page that prints them.
 
-import { count, h } from "../../dom.js";
-import { productTitle } from "../../variants.js";
-import { Problem } from "../requests.js";
-import { actions, blank, button, titleBar } from "../widgets.js";
+import { count, h } from "../../shared/dom.js";
+import { productTitle } from "../../shared/variants.js";
+import { Problem } from "../store/requests.js";
+import { actions, blank, button, titleBar } from "../ui/widgets.js";
 import { kitHeading } from "./kit-rows.js";
 
 /** @typedef {import("../page-types.js").Child} Child */
 
 /**
  * Shows an item's title, with its options below.
- * @type {(line: import("../../variants.js").Named) => Child[]}
+ * @type {(line: import("../../shared/variants.js").Named) => Child[]}
  */
 export const itemCell = (line) => [
   h("bdi", {}, productTitle(line)),
   line.options && h("div", { class: "options" }, Object.entries(line.options).flatMap(([name, value], index) => [index > 0 && " · ", h("bdi", {}, `${name}: `, h("bdi", {}, value))])),
 ];
 
-/** @typedef {import("../../variants.js").Named & Omit<import("./kit-rows.js").Row, "item_number">} NamedRow */
+/** @typedef {import("../../shared/variants.js").Named & Omit<import("./kit-rows.js").Row, "item_number">} NamedRow */
 
-/** @type {import("../widgets.js").Column<NamedRow>[]} */
+/** @type {import("../ui/widgets.js").Column<NamedRow>[]} */
 export const UNIT_COLUMNS = [
   ["Item", (row) => (row.heads ? kitHeading(row.heads) : h("div", { class: row.partOf && "kit-part" }, itemCell(row)))],
   ["SKU", (row) => h("bdi", {}, (row.heads?.line ?? row).sku), "sku"],
@@ -36,7 +36,7 @@ export const tickBox = () => h("span", { class: "tick" });
  * Creates a table for printing. Unlike the admin's other tables, this table never scrolls or hides a column.
  * @template T
  * @param {string} title repeated on each page that the table runs over
- * @param {import("../widgets.js").Column<T>[]} columns
+ * @param {import("../ui/widgets.js").Column<T>[]} columns
  * @param {T[]} rows
  * @returns {Child}
  */

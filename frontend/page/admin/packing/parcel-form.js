@@ -1,13 +1,13 @@
 //! The packing form for one order: the order's note, and the units for the parcel. The form never refreshes itself.
 
-import { count, h, isolated, setAttr, setText } from "../../dom.js";
-import { fullTitle } from "../../variants.js";
-import { invalid } from "../fields.js";
-import { dateTime, parseAmount } from "../format.js";
-import { locationName } from "../locations.js";
-import { customerOf, orderStatus, unitsIn } from "../purchases.js";
-import { waitingNotice } from "../waiting-orders.js";
-import { actions, button, card, facts, link, table } from "../widgets.js";
+import { count, h, isolated, setAttr, setText } from "../../shared/dom.js";
+import { fullTitle } from "../../shared/variants.js";
+import { invalid } from "../ui/fields.js";
+import { dateTime, parseAmount } from "../ui/format.js";
+import { locationName } from "../store/locations.js";
+import { customerOf, orderStatus, unitsIn } from "../orders/purchases.js";
+import { waitingNotice } from "../orders/waiting-orders.js";
+import { actions, button, card, facts, link, table } from "../ui/widgets.js";
 import { kitHeading, parcelsBefore, rowsUnderKits } from "./kit-rows.js";
 import { itemCell } from "./paper.js";
 import { Shelves, byItem, dueAt, lineOf, sourcesOf, unmatchedOf, without } from "./parcels.js";

@@ -1,7 +1,7 @@
 //! Works out what goes into a parcel, and what follows later.
 
-import { unitsIn, waitingAt } from "../purchases.js";
-import { hasIdentifier } from "../reported.js";
+import { unitsIn, waitingAt } from "../orders/purchases.js";
+import { hasIdentifier } from "../orders/reported.js";
 
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../types.js").Item} Item */

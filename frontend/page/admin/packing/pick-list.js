@@ -1,11 +1,11 @@
 //! The pick list: all units that the orders to ship need, summed by location and item.
 
-import { count, h, isolated, many } from "../../dom.js";
-import { shopName } from "../../settings.js";
-import { dateTime } from "../format.js";
-import { loadLocations, locationName } from "../locations.js";
-import { orderName, unitsIn, waitingAt } from "../purchases.js";
-import { link } from "../widgets.js";
+import { count, h, isolated, many } from "../../shared/dom.js";
+import { shopName } from "../../shared/settings.js";
+import { dateTime } from "../ui/format.js";
+import { loadLocations, locationName } from "../store/locations.js";
+import { orderName, unitsIn, waitingAt } from "../orders/purchases.js";
+import { link } from "../ui/widgets.js";
 import { kitsIn, parcelsBefore, rowsOfKit } from "./kit-rows.js";
 import { UNIT_COLUMNS, itemCell, paperPage, paperTable, tickBox } from "./paper.js";
 import { Shelves, dueAt, lineOf, sourcesOf, unmatchedOf, without } from "./parcels.js";
@@ -15,7 +15,7 @@ import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries, withUnmatch
 /** @typedef {{order: Order, quantity: number, missing?: number}} Need */
 /**
  * A row of the pick list. `quantity` counts only the units that are on the shelf.
- * @typedef {import("../../variants.js").Named & {location?: string, quantity: number, missing?: number, shortage?:
+ * @typedef {import("../../shared/variants.js").Named & {location?: string, quantity: number, missing?: number, shortage?:
  *   string, needs: Need[]}} Pick
  */
 
@@ -75,7 +75,7 @@ function kitRowsAt(orders, shelves, location) {
 /** @type {(need: Need) => string} */
 const describeNeed = ({ order, quantity, missing }) => `${orderName(order)} × ${count(quantity)}${missing ? ` (${count(missing)} missing)` : ""}`;
 
-/** @type {import("../widgets.js").Column<Pick>[]} */
+/** @type {import("../ui/widgets.js").Column<Pick>[]} */
 const COLUMNS = [
   ["Item", (pick) => [
     ...itemCell(pick),

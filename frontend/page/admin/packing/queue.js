@@ -1,9 +1,9 @@
 //! Reads the orders to ship, oldest first, and the stock of their items.
 
-import { isolated } from "../../dom.js";
-import { getItems, itemFilter } from "../item-search.js";
-import { locationName } from "../locations.js";
-import { getRows, retrying } from "../requests.js";
+import { isolated } from "../../shared/dom.js";
+import { getItems, itemFilter } from "../ui/item-search.js";
+import { locationName } from "../store/locations.js";
+import { getRows, retrying } from "../store/requests.js";
 import { dueAt, unmatchedOf } from "./parcels.js";
 
 /** @typedef {import("../types.js").Order} Order */

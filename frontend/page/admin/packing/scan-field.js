@@ -1,7 +1,7 @@
 //! The packing screen's field for scanned codes. It is never replaced or disabled, so no key is lost while the store is
 //! slow.
 
-import { h } from "../../dom.js";
+import { h } from "../../shared/dom.js";
 
 export class ScanField {
   /** @type {HTMLInputElement} */

@@ -1,8 +1,8 @@
 //! Identifies a code that a packer has scanned: an order, an item, a used shipping label, or a new shipping label.
 
-import { byNumber, suffixIn } from "../order-numbers.js";
-import { orderName } from "../purchases.js";
-import { get, getRows, unlessMissing } from "../requests.js";
+import { byNumber, suffixIn } from "../orders/order-numbers.js";
+import { orderName } from "../orders/purchases.js";
+import { get, getRows, unlessMissing } from "../store/requests.js";
 import { findByCode } from "../scan/lookup.js";
 import { withRetries } from "./queue.js";
 

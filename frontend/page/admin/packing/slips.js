@@ -1,13 +1,13 @@
 //! Packing slips, one sheet for each parcel. They have no prices, so that they suit a gift.
 
-import { count, h, isolated, many } from "../../dom.js";
-import { shopName } from "../../settings.js";
-import { dateTime } from "../format.js";
-import { loadLocations, locationName } from "../locations.js";
-import { goodsOf, linesOf, orderName } from "../purchases.js";
-import { get, unlessMissing } from "../requests.js";
+import { count, h, isolated, many } from "../../shared/dom.js";
+import { shopName } from "../../shared/settings.js";
+import { dateTime } from "../ui/format.js";
+import { loadLocations, locationName } from "../store/locations.js";
+import { goodsOf, linesOf, orderName } from "../orders/purchases.js";
+import { get, unlessMissing } from "../store/requests.js";
 import { barcode } from "../scan/code128.js";
-import { link } from "../widgets.js";
+import { link } from "../ui/widgets.js";
 import { parcelsBefore, rowsUnderKits } from "./kit-rows.js";
 import { UNIT_COLUMNS, paperPage, paperTable, tickBox } from "./paper.js";
 import { Shelves, dueAt, lineOf, sourcesOf, unmatchedOf, without } from "./parcels.js";

@@ -3,18 +3,18 @@
 //! that was on the screen at the time, and can ship only that form. Scanning a shipping label ships the order only if
 //! the order's number was scanned before, or if Enter is pressed afterwards.
 
-import { count, h, many, setAttr, setText } from "../../dom.js";
-import { fullTitle } from "../../variants.js";
-import { Invalid, invalid } from "../fields.js";
-import { isolateQuoted } from "../format.js";
-import { Panel } from "../live.js";
-import { loadLocations } from "../locations.js";
-import { orderName, unitsIn } from "../purchases.js";
-import { Problem, get, unlessMissing } from "../requests.js";
+import { count, h, many, setAttr, setText } from "../../shared/dom.js";
+import { fullTitle } from "../../shared/variants.js";
+import { Invalid, invalid } from "../ui/fields.js";
+import { isolateQuoted } from "../ui/format.js";
+import { Panel } from "../store/live.js";
+import { loadLocations } from "../store/locations.js";
+import { orderName, unitsIn } from "../orders/purchases.js";
+import { Problem, get, unlessMissing } from "../store/requests.js";
 import { takeScans } from "../scan/routing.js";
-import { shipmentWrite } from "../shipping.js";
-import { actions, address, button, link, titleBar, toast } from "../widgets.js";
-import { Unconfirmed, send } from "../writes.js";
+import { shipmentWrite } from "../orders/shipping.js";
+import { actions, address, button, link, titleBar, toast } from "../ui/widgets.js";
+import { Unconfirmed, send } from "../store/writes.js";
 import { ParcelForm } from "./parcel-form.js";
 import { dueAt, packingState, sourcesOf } from "./parcels.js";
 import { isProductCode } from "./product-codes.js";

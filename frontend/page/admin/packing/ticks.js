@@ -1,9 +1,9 @@
 //! Tracks the units of a parcel that the packer has scanned. The check is optional, and starts with the first scan.
 
-import { count, isolated } from "../../dom.js";
-import { fullTitle } from "../../variants.js";
-import { invalid } from "../fields.js";
-import { unitsIn } from "../purchases.js";
+import { count, isolated } from "../../shared/dom.js";
+import { fullTitle } from "../../shared/variants.js";
+import { invalid } from "../ui/fields.js";
+import { unitsIn } from "../orders/purchases.js";
 import { byItem, lineOf, without } from "./parcels.js";
 
 /** @typedef {import("../types.js").Item} Item */

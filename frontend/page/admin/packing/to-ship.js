@@ -1,16 +1,16 @@
 //! The list of orders to ship, from which a packer prints pick lists and slips, and starts packing.
 
-import { count, h, many } from "../../dom.js";
-import { hasShipments } from "../../settings.js";
-import { locked, may } from "../access.js";
-import { dateTime } from "../format.js";
-import { Filters, PAGE_SIZE, pagedList } from "../lists.js";
-import { Panel } from "../live.js";
-import { locationFilter } from "../locations.js";
-import { contents, customerOf, orderAlerts, orderLink, orderStatus, unitsIn } from "../purchases.js";
-import { getRows } from "../requests.js";
-import { readyFilter } from "../waiting-orders.js";
-import { actions, address, button, link, muted, table, titleBar } from "../widgets.js";
+import { count, h, many } from "../../shared/dom.js";
+import { hasShipments } from "../../shared/settings.js";
+import { locked, may } from "../store/access.js";
+import { dateTime } from "../ui/format.js";
+import { Filters, PAGE_SIZE, pagedList } from "../ui/lists.js";
+import { Panel } from "../store/live.js";
+import { locationFilter } from "../store/locations.js";
+import { contents, customerOf, orderAlerts, orderLink, orderStatus, unitsIn } from "../orders/purchases.js";
+import { getRows } from "../store/requests.js";
+import { readyFilter } from "../orders/waiting-orders.js";
+import { actions, address, button, link, muted, table, titleBar } from "../ui/widgets.js";
 import { dueAt, lineOf } from "./parcels.js";
 import { pickListPage } from "./pick-list.js";
 import { scopeOf, toShipFilter, withUnmatchedLines } from "./queue.js";
@@ -29,7 +29,7 @@ const UNMATCHED_INTERVAL_MS = 30_000;
  */
 export const isPacker = () => hasShipments() && may("read") && may("stock") && !may("edit");
 
-/** @type {(scope: import("./queue.js").Scope) => import("../widgets.js").Column<Order>[]} */
+/** @type {(scope: import("./queue.js").Scope) => import("../ui/widgets.js").Column<Order>[]} */
 function columnsOf(scope) {
   const due = (/** @type {Order} */ order) => contents({ lines: dueAt(order, scope.location).map((units) => ({ ...lineOf(order, units.item_number), ...units })) });
   return [

@@ -1,7 +1,7 @@
 //! Converts the product form to the changes for each variant, and rejects duplicate variants and duplicate SKUs.
 
-import { variantName } from "../../variants.js";
-import { MAX_BYTES, bytesOf, invalid, tooLong } from "../fields.js";
+import { variantName } from "../../shared/variants.js";
+import { MAX_BYTES, bytesOf, invalid, tooLong } from "../ui/fields.js";
 import { nameOf, optionsOf } from "./draft.js";
 import { retitled, signature, variantTitle } from "./naming.js";
 
@@ -49,7 +49,7 @@ export function readChanges(rows, { title, shared, table }, more) {
 
 /**
  * Foresees the question for the price of an item that `values` would put on sale for nothing.
- * @type {(item: Item | undefined, values: Record<string, any>) => import("../writes.js").Doubt[]}
+ * @type {(item: Item | undefined, values: Record<string, any>) => import("../store/writes.js").Doubt[]}
  */
 export const priceDoubts = (item, values) => (item?.cost === 0 && values.on_sale && !("cost" in values)
   ? [{ code: "price-needed", facts: { item_number: item.item_number } }]

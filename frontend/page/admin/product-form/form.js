@@ -1,12 +1,12 @@
 //! The form that adds or edits a product with all its variants.
 
-import { count, h, setText } from "../../dom.js";
-import { may } from "../access.js";
-import { openForm } from "../dialogs.js";
-import { inputOf } from "../fields.js";
-import { editVariant, getItem, latestVariants } from "../item-forms.js";
-import { Problem, unlessMissing } from "../requests.js";
-import { address, toast } from "../widgets.js";
+import { count, h, setText } from "../../shared/dom.js";
+import { may } from "../store/access.js";
+import { openForm } from "../ui/dialogs.js";
+import { inputOf } from "../ui/fields.js";
+import { editVariant, getItem, latestVariants } from "../item/item-forms.js";
+import { Problem, unlessMissing } from "../store/requests.js";
+import { address, toast } from "../ui/widgets.js";
 import { checkDistinct, readChanges } from "./changes.js";
 import { Draft, MAX_VARIANTS, nameOf } from "./draft.js";
 import { OptionEditor } from "./option-editor.js";

@@ -1,9 +1,9 @@
 //! Builds the titles of variants and the handle (group id) of their product, and decides when two variants are equal.
 
-import { newKey } from "../../api.js";
-import { productTitle } from "../../variants.js";
-import { may } from "../access.js";
-import { getItems } from "../item-search.js";
+import { newKey } from "../../shared/api.js";
+import { productTitle } from "../../shared/variants.js";
+import { may } from "../store/access.js";
+import { getItems } from "../ui/item-search.js";
 
 /** @typedef {import("../types.js").Item} Item */
 /** @typedef {Record<string, string>} Options */

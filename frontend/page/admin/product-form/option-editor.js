@@ -1,9 +1,9 @@
 //! The controls for the names and values of a product's options.
 
-import { count, h, setText } from "../../dom.js";
-import { invalid } from "../fields.js";
-import { isolateQuoted } from "../format.js";
-import { button } from "../widgets.js";
+import { count, h, setText } from "../../shared/dom.js";
+import { invalid } from "../ui/fields.js";
+import { isolateQuoted } from "../ui/format.js";
+import { button } from "../ui/widgets.js";
 import { MAX_VARIANTS } from "./draft.js";
 import { loose } from "./naming.js";
 

@@ -2,20 +2,20 @@
 //! change includes the values that it replaces, so the store refuses to overwrite somebody else's edit. The comparison
 //! here shows the user the conflicting values.
 
-import { newKey } from "../../api.js";
-import { many } from "../../dom.js";
-import { currency, money } from "../../settings.js";
-import { variantName } from "../../variants.js";
-import { may } from "../access.js";
-import { invalid } from "../fields.js";
-import { ITEM_FIELDS } from "../item-fields.js";
+import { newKey } from "../../shared/api.js";
+import { many } from "../../shared/dom.js";
+import { currency, money } from "../../shared/settings.js";
+import { variantName } from "../../shared/variants.js";
+import { may } from "../store/access.js";
+import { invalid } from "../ui/fields.js";
+import { ITEM_FIELDS } from "../item/item-fields.js";
 import { checkNoTwin, isSame, priceDoubts } from "./changes.js";
 import { nameOf } from "./draft.js";
 import { freeHandle } from "./naming.js";
 import { pick } from "./shared-fields.js";
 
 /** @typedef {import("../types.js").Item} Item */
-/** @typedef {import("../writes.js").Write} Write */
+/** @typedef {import("../store/writes.js").Write} Write */
 /** @typedef {import("./changes.js").Change} Change */
 
 const MAX_REMARKS = 3;

@@ -1,15 +1,15 @@
 //! The form fields that apply to all variants of a product. A field whose value differs between variants starts empty,
 //! and changes nothing until it is filled in.
 
-import { many } from "../../dom.js";
-import { hasShipments } from "../../settings.js";
-import { productTitle } from "../../variants.js";
-import { MAX_BYTES, checkField, inputOf, pairsField, priceField, textField } from "../fields.js";
-import { ITEM_FIELDS } from "../item-fields.js";
-import { topicField } from "../topics.js";
+import { many } from "../../shared/dom.js";
+import { hasShipments } from "../../shared/settings.js";
+import { productTitle } from "../../shared/variants.js";
+import { MAX_BYTES, checkField, inputOf, pairsField, priceField, textField } from "../ui/fields.js";
+import { ITEM_FIELDS } from "../item/item-fields.js";
+import { topicField } from "../store/topics.js";
 
 /** @typedef {import("../types.js").Item} Item */
-/** @typedef {import("../fields.js").Field} Field */
+/** @typedef {import("../ui/fields.js").Field} Field */
 
 const VARIES = "Differs between variants";
 const KNOWN_ATTRIBUTES = { description: "Description", image: "Picture address", vendor: "Vendor" };

@@ -1,12 +1,12 @@
 //! The table with each variant's price, SKU, barcode and initial stock. A product without options shows plain fields.
 
-import { count, h, many, setAttr, setText } from "../../dom.js";
-import { productTitle } from "../../variants.js";
-import { MAX_BYTES, MAX_UNITS, inputOf, invalid, priceField, textField, unitsField } from "../fields.js";
-import { badge, muted } from "../widgets.js";
+import { count, h, many, setAttr, setText } from "../../shared/dom.js";
+import { productTitle } from "../../shared/variants.js";
+import { MAX_BYTES, MAX_UNITS, inputOf, invalid, priceField, textField, unitsField } from "../ui/fields.js";
+import { badge, muted } from "../ui/widgets.js";
 import { MAX_VARIANTS, nameOf } from "./draft.js";
 
-/** @typedef {import("../fields.js").Field} Field */
+/** @typedef {import("../ui/fields.js").Field} Field */
 /** @typedef {import("./draft.js").Row} Row */
 /**
  * The input fields of one variant. Only a new variant has a field for its stock.

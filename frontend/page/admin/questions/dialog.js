@@ -1,9 +1,9 @@
 //! The dialog of a question. It opens above the form that is saving, so "Go back" finds that form as it was.
 
-import { byId, h, setText } from "../../dom.js";
-import { Invalid } from "../fields.js";
-import { isolateQuoted } from "../format.js";
-import { actions, button } from "../widgets.js";
+import { byId, h, setText } from "../../shared/dom.js";
+import { Invalid } from "../ui/fields.js";
+import { isolateQuoted } from "../ui/format.js";
+import { actions, button } from "../ui/widgets.js";
 
 /** @typedef {import("./table.js").Answer} Answer */
 

@@ -1,9 +1,9 @@
 //! Finds and changes the part of a request that a question is about: a row of a batch, or else the whole body.
 
-import { fullTitle } from "../../variants.js";
-import { get, ignoring } from "../requests.js";
+import { fullTitle } from "../../shared/variants.js";
+import { get, ignoring } from "../store/requests.js";
 
-/** @typedef {import("../writes.js").Request} Request */
+/** @typedef {import("../store/writes.js").Request} Request */
 /** @typedef {Record<string, any>} Row */
 
 /** @type {(request: Request) => string | undefined} */

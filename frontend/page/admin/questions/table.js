@@ -2,25 +2,25 @@
 //!
 //! Two such refusals cannot arise here: every count has its condition, and every return names its lines.
 
-import { count, isolated, many } from "../../dom.js";
-import { currency } from "../../settings.js";
-import { fullTitle } from "../../variants.js";
-import { priceField } from "../fields.js";
-import { decimal } from "../format.js";
-import { locationChoices } from "../locations.js";
-import { get, getLatestStock } from "../requests.js";
+import { count, isolated, many } from "../../shared/dom.js";
+import { currency } from "../../shared/settings.js";
+import { fullTitle } from "../../shared/variants.js";
+import { priceField } from "../ui/fields.js";
+import { decimal } from "../ui/format.js";
+import { locationChoices } from "../store/locations.js";
+import { get, getLatestStock } from "../store/requests.js";
 import { changeRow, nameOfItem, rowOf, rowsOf } from "./rows.js";
 import { trackingQuestion } from "./tracking.js";
 
-/** @typedef {import("../writes.js").Request} Request */
+/** @typedef {import("../store/writes.js").Request} Request */
 /**
  * What replaces parts of the request. `first` is a write that must take effect before it.
- * @typedef {Partial<Request> & {first?: import("../writes.js").Write}} Answer
+ * @typedef {Partial<Request> & {first?: import("../store/writes.js").Write}} Answer
  */
 /** @typedef {{title: string, text: string, choices: [label: string, value: any][]}} Wording */
 /**
  * `apply` gets the value of the chosen answer, and may throw `Invalid` for one of the `fields`.
- * @typedef {Wording & {fields?: import("../fields.js").Field[], apply: (value: any) => Answer}} Question
+ * @typedef {Wording & {fields?: import("../ui/fields.js").Field[], apply: (value: any) => Answer}} Question
  */
 /** @typedef {(facts: any, request: Request) => Promise<Question | undefined>} Asker */
 

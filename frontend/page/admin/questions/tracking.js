@@ -1,7 +1,7 @@
 //! Asks for the counts without which an item's stock cannot be tracked.
 
-import { MAX_UNITS, invalid, unitsField } from "../fields.js";
-import { get, getLatestStock } from "../requests.js";
+import { MAX_UNITS, invalid, unitsField } from "../ui/fields.js";
+import { get, getLatestStock } from "../store/requests.js";
 import { MAIN, askingFirst, measureOf, recorded, stockAt } from "../scan/units.js";
 import { changeRow, nameOfItem, rowOf } from "./rows.js";
 

@@ -1,7 +1,7 @@
 //! Table cells that the reports and the overview share.
 
-import { h } from "../../dom.js";
-import { muted, variantLink } from "../widgets.js";
+import { h } from "../../shared/dom.js";
+import { muted, variantLink } from "../ui/widgets.js";
 
 /**
  * Shows a link to an item with its SKU, which tells apart variants that share a title.

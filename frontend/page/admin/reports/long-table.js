@@ -1,7 +1,7 @@
 //! A table for any number of rows that are already in memory. It draws one page of them at a time.
 
-import { count, h, many, setAttr, setText } from "../../dom.js";
-import { actions, blank, table } from "../widgets.js";
+import { count, h, many, setAttr, setText } from "../../shared/dom.js";
+import { actions, blank, table } from "../ui/widgets.js";
 
 const PAGE_SIZE = 100;
 
@@ -14,7 +14,7 @@ export const itemWords = ({ item_number, title, sku, options = {} }) => [`#${ite
 /**
  * @template T
  * @param {string} label
- * @param {import("../widgets.js").Column<T>[]} columns
+ * @param {import("../ui/widgets.js").Column<T>[]} columns
  * @param {T[]} rows
  * @param {(row: T) => string} [wordsOf] makes the rows searchable, if they fill more than one page
  * @returns {HTMLElement}

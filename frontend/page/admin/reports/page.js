@@ -1,7 +1,7 @@
 //! The Reports section: the tabs that lead to the sales of a period and to the stock of a day.
 
-import { h, setAttr } from "../../dom.js";
-import { blank, link, titleBar } from "../widgets.js";
+import { h, setAttr } from "../../shared/dom.js";
+import { blank, link, titleBar } from "../ui/widgets.js";
 import { salesReport } from "./sales.js";
 import { stockReport } from "./stock.js";
 

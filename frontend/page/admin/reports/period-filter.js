@@ -1,7 +1,7 @@
 //! The controls that choose a report's period. They are drop-down lists, because Firefox and Safari on desktops have no
 //! field for a month.
 
-import { h } from "../../dom.js";
+import { h } from "../../shared/dom.js";
 import { FIRST_DAY, LAST_DAY, MOVING, calendarPeriod, monthsAgo, periodCode, periodOf } from "./periods.js";
 
 const KINDS = [["month", "A month"], ["quarter", "A quarter"], ["year", "A year"], ["range", "Any days"]];
@@ -27,7 +27,7 @@ function years(chosen) {
   return Array.from({ length: last - parseInt(FIRST_DAY) + 1 }, (_, index) => [`${last - index}`, `${last - index}`]);
 }
 
-/** @type {(filters: import("../lists.js").Filters) => HTMLElement[]} */
+/** @type {(filters: import("../ui/lists.js").Filters) => HTMLElement[]} */
 export function periodFilter(filters) {
   const { query } = filters.page;
   const current = () => {

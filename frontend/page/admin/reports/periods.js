@@ -1,7 +1,7 @@
 //! Calendar periods: how the address names them, and which days they cover. Days are texts like "2026-12-31", and are
 //! calculated in UTC, where none is skipped or repeated.
 
-import { daysAgo } from "../format.js";
+import { daysAgo } from "../ui/format.js";
 
 /**
  * @typedef {object} Period

@@ -1,11 +1,11 @@
 //! Reads a report once, with its progress and a way to stop. Unlike a panel, a report does not refresh itself, because
 //! reading it can be long work for the store, and its file must have the figures that are on the screen.
 
-import { h, many, setAttr, setText } from "../../dom.js";
-import { saveCsv } from "../files.js";
-import { isolateQuoted } from "../format.js";
-import { Problem, get, retrying } from "../requests.js";
-import { actions, blank, button, titleBar, toast } from "../widgets.js";
+import { h, many, setAttr, setText } from "../../shared/dom.js";
+import { saveCsv } from "../ui/files.js";
+import { isolateQuoted } from "../ui/format.js";
+import { Problem, get, retrying } from "../store/requests.js";
+import { actions, blank, button, titleBar, toast } from "../ui/widgets.js";
 
 /** @typedef {import("../page-types.js").Child} Child */
 

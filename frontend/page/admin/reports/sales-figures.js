@@ -1,9 +1,9 @@
 //! The parts of a sales report that the overview shows too: its totals, chart and columns.
 
-import { count, h, many } from "../../dom.js";
-import { salesChart } from "../chart.js";
-import { balance, dayName, signedMoney } from "../format.js";
-import { link, stats } from "../widgets.js";
+import { count, h, many } from "../../shared/dom.js";
+import { salesChart } from "./chart.js";
+import { balance, dayName, signedMoney } from "../ui/format.js";
+import { link, stats } from "../ui/widgets.js";
 import { narrowFigures, withSku } from "./cells.js";
 import { calendarPeriod, dateName } from "./periods.js";
 
@@ -11,7 +11,7 @@ import { calendarPeriod, dateName } from "./periods.js";
 /** @typedef {import("../types.js").SalesRow} SalesRow */
 /** @typedef {import("../types.js").SalesTotals} SalesTotals */
 /** @typedef {import("./periods.js").Period} Period */
-/** @typedef {import("../widgets.js").Column<SalesRow>} Column */
+/** @typedef {import("../ui/widgets.js").Column<SalesRow>} Column */
 /** @typedef {import("../page-types.js").Child} Child */
 
 /** @type {{key: keyof SalesTotals, label: string, format: typeof balance}[]} */

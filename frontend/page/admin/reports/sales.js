@@ -1,12 +1,12 @@
 //! The sales of any period by day, month or item, and their CSV file.
 
-import { count, h, many } from "../../dom.js";
-import { currency } from "../../settings.js";
-import { channelFilter } from "../channel-filter.js";
-import { amountCell, optionsCell, textCell } from "../csv-cells.js";
-import { ZONE, dateTime, daysAgo, localTime } from "../format.js";
-import { Filters } from "../lists.js";
-import { blank } from "../widgets.js";
+import { count, h, many } from "../../shared/dom.js";
+import { currency } from "../../shared/settings.js";
+import { channelFilter } from "../orders/channel-filter.js";
+import { amountCell, optionsCell, textCell } from "./csv-cells.js";
+import { ZONE, dateTime, daysAgo, localTime } from "../ui/format.js";
+import { Filters } from "../ui/lists.js";
+import { blank } from "../ui/widgets.js";
 import { itemWords, longTable } from "./long-table.js";
 import { periodFilter } from "./period-filter.js";
 import { dayCount, periodFileName, periodName, periodOf } from "./periods.js";

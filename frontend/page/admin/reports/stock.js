@@ -1,12 +1,12 @@
 //! The stock on each shelf at the end of a day, and its CSV file.
 
-import { count, h, isolated, many } from "../../dom.js";
-import { currency, money } from "../../settings.js";
-import { amountCell, optionsCell, textCell } from "../csv-cells.js";
-import { ZONE, daysAgo } from "../format.js";
-import { Filters } from "../lists.js";
-import { locationFilter, locationName } from "../locations.js";
-import { badge, blank, link, stats } from "../widgets.js";
+import { count, h, isolated, many } from "../../shared/dom.js";
+import { currency, money } from "../../shared/settings.js";
+import { amountCell, optionsCell, textCell } from "./csv-cells.js";
+import { ZONE, daysAgo } from "../ui/format.js";
+import { Filters } from "../ui/lists.js";
+import { locationFilter, locationName } from "../store/locations.js";
+import { badge, blank, link, stats } from "../ui/widgets.js";
 import { narrowFigures, withSku } from "./cells.js";
 import { itemWords, longTable } from "./long-table.js";
 import { FIRST_DAY, dateName, isDay, monthsAgo } from "./periods.js";
@@ -64,7 +64,7 @@ function caveats({ rows, incomplete }) {
   return texts.flatMap((text) => (text ? [h("p", { class: "notice" }, text)] : []));
 }
 
-/** @type {(report: StockReport, locations: Location[]) => import("../widgets.js").Column<Row>[]} */
+/** @type {(report: StockReport, locations: Location[]) => import("../ui/widgets.js").Column<Row>[]} */
 function columnsOf({ rows, currency }, locations) {
   const hasPlaces = locations.length > 1 || rows.some(({ location }) => location !== rows[0].location);
   const hasCommitted = rows.some(({ committed }) => committed);
@@ -75,7 +75,7 @@ function columnsOf({ rows, currency }, locations) {
     narrowFigures([hasPlaces && place(row), row.committed && `To ship ${count(row.committed)}`, `List price ${price(row)}`]),
     row.incomplete && h("div", {}, badge(row.incomplete === "untracked" ? "Not tracked" : "Incomplete", "warn")),
   ];
-  /** @type {(import("../widgets.js").Column<Row> | false)[]} */
+  /** @type {(import("../ui/widgets.js").Column<Row> | false)[]} */
   const columns = [
     ["Item", item, "text"],
     hasPlaces && ["Location", place, "text wide place"],

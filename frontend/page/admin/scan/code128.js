@@ -1,6 +1,6 @@
 //! Draws printable ASCII as a Code 128 barcode.
 
-import { s } from "../../dom.js";
+import { s } from "../../shared/dom.js";
 
 /** For each symbol, the widths of its bars and spaces (ISO/IEC 15417). */
 const SYMBOLS = `212222 222122 222221 121223 121322 131222 122213 122312 132212 221213 221312 231212 112232 122132 122231 113222 123122 123221

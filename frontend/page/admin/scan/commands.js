@@ -1,9 +1,9 @@
 //! Command barcodes, which operate the scan screen without a keyboard, and the printable sheet that lists them.
 
-import { h } from "../../dom.js";
-import { Panel } from "../live.js";
-import { loadLocations } from "../locations.js";
-import { actions, button, link, titleBar } from "../widgets.js";
+import { h } from "../../shared/dom.js";
+import { Panel } from "../store/live.js";
+import { loadLocations } from "../store/locations.js";
+import { actions, button, link, titleBar } from "../ui/widgets.js";
 import { barcode } from "./code128.js";
 import { MODES } from "./draft.js";
 

@@ -1,10 +1,10 @@
 //! Asks the user about ambiguous scans ("doubts"): codes that match no item, or more than one item.
 
-import { newKey } from "../../api.js";
-import { count, many } from "../../dom.js";
-import { may } from "../access.js";
-import { MAX_UNITS } from "../fields.js";
-import { parseAmount } from "../format.js";
+import { newKey } from "../../shared/api.js";
+import { count, many } from "../../shared/dom.js";
+import { may } from "../store/access.js";
+import { MAX_UNITS } from "../ui/fields.js";
+import { parseAmount } from "../ui/format.js";
 import { assign, doubtsOf, draft, keyOf, scanBefore, update, useAsQuantity } from "./draft.js";
 import { giveBarcode } from "./new-barcode.js";
 import { describe, work } from "./queue.js";

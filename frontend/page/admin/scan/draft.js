@@ -2,7 +2,7 @@
 //! scanned or typed input first joins the queue, and becomes an entry once its item has been looked up. Only the most
 //! recently used tab processes the queue, so that two tabs never write at the same time.
 
-import { newKey } from "../../api.js";
+import { newKey } from "../../shared/api.js";
 
 /** @typedef {"count" | "receive" | "write-off"} Mode */
 /**

@@ -1,9 +1,9 @@
 //! The part of the scan screen that shows the last result, the open question, and the scans still being processed.
 
-import { h, many, setText } from "../../dom.js";
-import { isolateQuoted } from "../format.js";
-import { patch } from "../live.js";
-import { actions, button } from "../widgets.js";
+import { h, many, setText } from "../../shared/dom.js";
+import { isolateQuoted } from "../ui/format.js";
+import { patch } from "../store/live.js";
+import { actions, button } from "../ui/widgets.js";
 import { doubtQuestion } from "./doubts.js";
 import { draft, isDraftKept, redraw, takeOver } from "./draft.js";
 import { work } from "./queue.js";

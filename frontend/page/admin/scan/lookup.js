@@ -1,10 +1,10 @@
 //! Looks up items, with their latest stock, by scanned code or by item number.
 
-import { partsText } from "../../sold.js";
-import { fullTitle } from "../../variants.js";
-import { may } from "../access.js";
-import { distinct, getItems, numberIn, queriesFor } from "../item-search.js";
-import { Problem, get, getLatestStock, retrying, unlessMissing } from "../requests.js";
+import { partsText } from "../../shared/sold.js";
+import { fullTitle } from "../../shared/variants.js";
+import { may } from "../store/access.js";
+import { distinct, getItems, numberIn, queriesFor } from "../ui/item-search.js";
+import { Problem, get, getLatestStock, retrying, unlessMissing } from "../store/requests.js";
 import { recorded } from "./units.js";
 
 /** @typedef {import("../types.js").Item} Item */

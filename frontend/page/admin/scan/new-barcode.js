@@ -1,11 +1,11 @@
 //! The form that assigns an unknown barcode to an item.
 
-import { h, setText } from "../../dom.js";
-import { fullTitle } from "../../variants.js";
-import { openForm } from "../dialogs.js";
-import { choiceField, inputOf, invalid, textField } from "../fields.js";
-import { findItems } from "../item-search.js";
-import { Problem } from "../requests.js";
+import { h, setText } from "../../shared/dom.js";
+import { fullTitle } from "../../shared/variants.js";
+import { openForm } from "../ui/dialogs.js";
+import { choiceField, inputOf, invalid, textField } from "../ui/fields.js";
+import { findItems } from "../ui/item-search.js";
+import { Problem } from "../store/requests.js";
 
 /** @typedef {import("../types.js").Item} Item */
 

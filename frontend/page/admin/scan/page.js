@@ -1,14 +1,14 @@
 //! The scan screen, on which stock is counted, received and written off.
 
-import { count, h, many, setAttr, setText } from "../../dom.js";
-import { hasShipments } from "../../settings.js";
-import { locked, may } from "../access.js";
-import { parseAmount } from "../format.js";
-import { Filters } from "../lists.js";
-import { Panel, patch } from "../live.js";
-import { loadLocations, locationChoices, locationName } from "../locations.js";
-import { topicFilter } from "../topics.js";
-import { actions, address, button, link, titleBar } from "../widgets.js";
+import { count, h, many, setAttr, setText } from "../../shared/dom.js";
+import { hasShipments } from "../../shared/settings.js";
+import { locked, may } from "../store/access.js";
+import { parseAmount } from "../ui/format.js";
+import { Filters } from "../ui/lists.js";
+import { Panel, patch } from "../store/live.js";
+import { loadLocations, locationChoices, locationName } from "../store/locations.js";
+import { topicFilter } from "../store/topics.js";
+import { actions, address, button, link, titleBar } from "../ui/widgets.js";
 import { commandIn, commandSheet, modeCommand } from "./commands.js";
 import { MODES, changes, doubtsOf, draft, keyOf, linesOf, sizeOf, takeOver, update } from "./draft.js";
 import { answer, feedback } from "./feedback.js";

@@ -1,9 +1,9 @@
 //! Records each scan immediately, and processes the scans in order, however slow the store is.
 
-import { newKey } from "../../api.js";
-import { count } from "../../dom.js";
-import { parseAmount } from "../format.js";
-import { Problem } from "../requests.js";
+import { newKey } from "../../shared/api.js";
+import { count } from "../../shared/dom.js";
+import { parseAmount } from "../ui/format.js";
+import { Problem } from "../store/requests.js";
 import { assign, draft, isInCharge, keyOf, linesOf, redraw, removeLines, resultOf, scanBefore, takeOver, update, useAsQuantity } from "./draft.js";
 import { findByCode, seenAs } from "./lookup.js";
 import { beginSave, readLines, settle } from "./saving.js";

@@ -1,6 +1,6 @@
 //! Compares a draft of scans with the store's latest stock, and builds the questions to ask before saving.
 
-import { count } from "../../dom.js";
+import { count } from "../../shared/dom.js";
 import { deliveryWording, withdrawnWording } from "../questions/table.js";
 import { removeLines, resultOf, update } from "./draft.js";
 import { seenAs } from "./lookup.js";

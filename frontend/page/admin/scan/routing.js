@@ -1,9 +1,9 @@
 //! Decides who gets a scan: the focused field if it is made for codes, else the dialog or screen if it takes scans,
 //! else the page's search. If nobody does, the user is told.
 
-import { byId, h, many, setText } from "../../dom.js";
-import { isolateQuoted } from "../format.js";
-import { button } from "../widgets.js";
+import { byId, h, many, setText } from "../../shared/dom.js";
+import { isolateQuoted } from "../ui/format.js";
+import { button } from "../ui/widgets.js";
 import { sound } from "./signals.js";
 
 /** Limits the notice's height, so that it does not cover a form. */

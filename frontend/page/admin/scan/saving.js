@@ -1,11 +1,11 @@
 //! Saves the scanned lines of one mode exactly once, by storing each write and its idempotency key before sending it.
 
-import { newKey } from "../../api.js";
-import { count, many } from "../../dom.js";
-import { isolateQuoted } from "../format.js";
-import { refreshPanels } from "../live.js";
-import { Problem } from "../requests.js";
-import { RETRY_WITHIN_MS, attempt, isUncertain } from "../writes.js";
+import { newKey } from "../../shared/api.js";
+import { count, many } from "../../shared/dom.js";
+import { isolateQuoted } from "../ui/format.js";
+import { refreshPanels } from "../store/live.js";
+import { Problem } from "../store/requests.js";
+import { RETRY_WITHIN_MS, attempt, isUncertain } from "../store/writes.js";
 import { MODES, doubtsOf, draft, isInCharge, linesOf, removeLines, sizeOf, update } from "./draft.js";
 import { findByNumbers, latestRevision } from "./lookup.js";
 import {

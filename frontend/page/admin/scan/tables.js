@@ -1,11 +1,11 @@
 //! The scan screen's two tables: the lines that are not saved yet, and the list of items to work through.
 
-import { count, h, many } from "../../dom.js";
-import { signed } from "../format.js";
-import { pictured, thumbnail } from "../item-cells.js";
-import { findItems } from "../item-search.js";
-import { pagedList } from "../lists.js";
-import { badge, blank, button, muted, table } from "../widgets.js";
+import { count, h, many } from "../../shared/dom.js";
+import { signed } from "../ui/format.js";
+import { pictured, thumbnail } from "../items/item-cells.js";
+import { findItems } from "../ui/item-search.js";
+import { pagedList } from "../ui/lists.js";
+import { badge, blank, button, muted, table } from "../ui/widgets.js";
 import { lookAgain, removeScans } from "./doubts.js";
 import { doubtsOf, draft, keyOf, linesOf, resultOf } from "./draft.js";
 import { seenAs } from "./lookup.js";
@@ -80,7 +80,7 @@ export const nothingScanned = () => blank("Scan an item, or type its units in th
 
 /**
  * @type {(page: import("../page-types.js").Page, place: () => Place, field: TotalField) => {list:
- *   import("../live.js").Panel, forget: () => void}}
+ *   import("../store/live.js").Panel, forget: () => void}}
  */
 export function itemList(page, place, field) {
   /**

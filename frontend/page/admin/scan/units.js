@@ -1,11 +1,11 @@
 //! Works out the stock that a count should find, and which quantities are suspicious enough to need confirmation.
 
-import { count } from "../../dom.js";
-import { checkField, invalid } from "../fields.js";
-import { signed } from "../format.js";
+import { count } from "../../shared/dom.js";
+import { checkField, invalid } from "../ui/fields.js";
+import { signed } from "../ui/format.js";
 
 /** @typedef {import("../types.js").Item} Item */
-/** @typedef {import("../fields.js").Field} Field */
+/** @typedef {import("../ui/fields.js").Field} Field */
 
 /** The location that every shop has. */
 export const MAIN = "main";

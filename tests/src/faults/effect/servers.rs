@@ -1,6 +1,6 @@
 //! Chooses the servers and the links that a fault hits.
 
-use cluster_config::Layout;
+use cluster_layout::Layout;
 use rand::{Rng, SeedableRng, rngs::StdRng, seq::IteratorRandom};
 
 use crate::{

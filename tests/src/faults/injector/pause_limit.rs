@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use local_cluster::launch::Process;
+use cluster_config::launch::Process;
 use rustix::process::Signal;
 
 /// Dropping it cancels the timer.
@@ -31,7 +31,7 @@ impl PauseLimit {
 
 #[cfg(test)]
 mod tests {
-    use local_cluster::launch::State;
+    use cluster_config::launch::State;
 
     use super::*;
     use crate::eventually;

@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use local_cluster::launch::Process;
+use cluster_config::launch::Process;
 use rustix::process::Signal;
 
 use crate::faults::sickness::STARVED_RUNS;

@@ -1,4 +1,4 @@
-//! Seeded histories of three copies of the folder and three machines. The data is a set here; `tests/archive/tokens.rs`
+//! Seeded histories of three copies of the folder and three machines. The data is a set here; `tests/suites/archive/tokens.rs`
 //! has histories with real servers, backups and archives.
 
 use std::{collections::BTreeSet, time::Duration};

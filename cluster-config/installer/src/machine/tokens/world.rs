@@ -6,7 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use cluster_config::Right;
+use cluster_layout::Right;
 use cluster_tls::sha256;
 use server_kit::security::token_file::{self, Contents, Removals};
 use tempfile::TempDir;

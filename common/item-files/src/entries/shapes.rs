@@ -1,0 +1,58 @@
+//! Refuses rows whose cells cannot be trusted: cells that have shifted into other columns, and formulas without stored
+//! values.
+
+use super::Variant;
+use crate::{
+    Faults, Sheet, Unreadable,
+    mapping::field::Field,
+    messages::bad_rows::{Cause, RowError},
+    reading::table::{Kind, Line},
+};
+
+impl Sheet {
+    /// Refuses a formula without a stored value, which would be mistaken for an empty cell or for 0. Checks the columns
+    /// that are read, and those that may turn out to be the price or the stock.
+    pub(super) fn check_formulas(&self, variants: &[Variant<'_>]) -> Result<(), Faults> {
+        let used = [self.mapping.used(), self.mapping.open_columns()].concat();
+        let lines = variants.iter().flat_map(|variant| [variant.parent, variant.line]);
+        let mut cells = lines.flat_map(|line| line.cells.iter().map(|cell| (line.number, cell)));
+        let Some((line, cell)) = cells.find(|(_, cell)| cell.kind == Kind::Uncomputed && used.contains(&cell.column))
+        else {
+            return Ok(());
+        };
+        let why = format!(
+            "the cell {}{} ({}) has a formula without a stored value: open the file in a spreadsheet, and save it as .xlsx",
+            column_letters(cell.column),
+            self.mapping.places.split(line).1,
+            self.mapping.name_of(cell.column)
+        );
+        Err(Unreadable { line, why }.into())
+    }
+
+    /// Refuses a row whose cells may have shifted into other columns, as after an unquoted `12,50`. `is_regular` is
+    /// true if all rows have the same number of cells.
+    pub(super) fn check_shape(&self, line: &Line, is_regular: bool) -> Result<(), RowError> {
+        let (Some(fields), Some(expected)) = (line.fields, self.header.1) else { return Ok(()) };
+        let width = self.mapping.names.len();
+        if fields > expected || line.width() > width {
+            let cause = if is_regular { Cause::ExtraCells } else { Cause::Other };
+            let why = format!("{fields} fields, not {width}: a text or price with a separator in it must be quoted");
+            return Err(cause.with(why));
+        }
+        if self.mapping.fields.values().any(|column| *column >= fields) {
+            return Err(format!("{fields} fields, not {width}: an empty cell needs its separator too").into());
+        }
+        // Only titles and topics are checked for signs of broken quoting, because descriptions may contain anything.
+        let is_suspect = |field| self.mapping.text(line, field).contains(['\n', '\r', '\\']);
+        match line.doubt {
+            Some(why) if is_suspect(Field::Title) || is_suspect(Field::Topic) => Err(why.to_owned().into()),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// The letters that a spreadsheet shows for a zero-based column index: A to Z, AA, and so on.
+fn column_letters(column: usize) -> String {
+    let last = char::from(b'A' + (column % 26) as u8);
+    if column < 26 { last.to_string() } else { format!("{}{last}", column_letters(column / 26 - 1)) }
+}

@@ -1,0 +1,48 @@
+//! Reads and writes item files, in the forms in which people, spreadsheets and shop systems save them.
+//!
+//! [`Rows`] streams a CSV file with the store's five columns, one row at a time. Every other file is held in memory,
+//! because its rows depend on each other: [`Sheet`] recognises its format and reads its [`Entries`], and a [`Plan`]
+//! compares those with a store. To add a format, declare it in `formats.rs`.
+//!
+//! The reader accepts whatever is unambiguous: several separators, UTF-16, titles above the header, empty rows. It
+//! refuses whatever is ambiguous, and gives the line, the cause and the remedy: unmatched quotes, unclear decimals,
+//! other encodings. It never guesses about prices, stock or what is on sale: `mapping/doubts.rs` decides when to ask,
+//! and `mapping/support.rs` which answer to suggest.
+//!
+//! This crate splits rows itself, because CSV libraries accept unmatched quotes.
+
+mod columns;
+mod entries;
+mod item_fields;
+mod mapping;
+mod messages;
+mod options;
+mod plan;
+mod reading;
+mod writing;
+
+pub use columns::COLUMNS;
+pub use encoding_rs::Encoding;
+pub use entries::parts::{parse_parts, sets_parts, write_parts};
+pub use entries::values::check_cost_currency;
+pub use entries::{Entries, Entry, Pricing};
+pub use item_fields::{Access, Form, ITEM_FIELDS, ItemField, plain_fields};
+pub use mapping::field::{ColumnChoice, field_names};
+pub use mapping::sheet::Sheet;
+pub use messages::bad_rows::BadRows;
+pub use messages::escaping::escaped;
+pub use messages::faults::{Faults, Remedy, TOLD, Unreadable};
+pub use messages::notes::WARNING;
+pub use messages::outline::{Outline, OutlineColumn, OutlineRow, OutlineSheet, Role};
+pub use money::Currency;
+pub use options::{AllLocations, BlankStock, ChangedItems, CountKind, HeaderRow, Options, ZeroPrice};
+pub use plan::shelf_moves::ShelfMoves;
+pub use plan::stored_item::StoredItem;
+pub use plan::{Count, KIT_QUANTITIES, Plan, REVERTED_PRICES, Receipt, Step, find_items, is_large_change, loose_key};
+pub use reading::heading_rows::HeadingRows;
+pub use reading::places::Places;
+pub use reading::raw_sheet::RawSheet;
+pub use reading::rows::{Found, Row, Rows};
+pub use writing::count_sheet::CountSheet;
+pub use writing::export::ExportColumns;
+pub use writing::write::{CsvRow, For, write_header, write_row};

@@ -1,0 +1,326 @@
+//! Opens a file of any format: finds its table, its header and its rows, and then has its columns recognised.
+
+use std::{borrow::Cow, collections::HashSet, io::Read, sync::LazyLock};
+
+use catalog_model::v2::Location;
+
+use crate::{
+    COLUMNS, ColumnChoice, Faults, HeaderRow, Options, Outline, OutlineColumn, OutlineRow, OutlineSheet, Places, Role,
+    Sheet, Unreadable,
+    columns::GUARD_COLUMN,
+    entries::{exponents, values::is_digits},
+    mapping::{
+        Headings, Mapping,
+        field::{Field, Target},
+        formats::FORMATS,
+        languages, normalize,
+    },
+    reading::{
+        encodings,
+        header::{MAX_ABOVE, plain},
+        header_line,
+        heading_rows::Marked,
+        other_sheets::{OtherSheets, listed},
+        table::{Cell, Kind, Line, MAX_BYTES, Table, delimited, product_feed, workbook},
+    },
+    writing::guard::unguarded,
+};
+
+static KNOWN_NAMES: LazyLock<HashSet<String>> = LazyLock::new(|| {
+    FORMATS.iter().flat_map(|format| format.fields).flat_map(|(_, names)| names.split('|')).map(plain).collect()
+});
+
+/// The header and the rows of a file, before meanings are assigned to its columns.
+pub struct RawSheet {
+    headings: Headings,
+    /// The header's number of fields, if the file is delimited text.
+    fields: Option<usize>,
+    lines: Vec<Line>,
+    outline: Outline,
+    doubts: Vec<Faults>,
+    doubt_about_headings: Option<Faults>,
+    notes: Vec<String>,
+}
+
+impl Sheet {
+    pub fn open(source: impl Read, options: &Options) -> Result<Self, Faults> {
+        RawSheet::read(source, options)?.recognise(options, &[], &mut Outline::default())
+    }
+}
+
+impl RawSheet {
+    pub fn read(source: impl Read, options: &Options) -> Result<Self, Faults> {
+        let chosen = options.columns.iter().filter(|choice| !choice.column.is_empty());
+        let named: Vec<_> = chosen.filter(|one| one.position().is_none()).map(|one| normalize(&one.column)).collect();
+        let score_with = |line: &Line, translates: bool| {
+            let names: HashSet<_> =
+                line.cells.iter().filter(|cell| cell.raw.len() < 1024).map(|cell| normalize(cell.text())).collect();
+            let is_known = |name: &&String| {
+                KNOWN_NAMES.contains(*name) || named.contains(name) || translates && languages::knows(name)
+            };
+            let known = names.iter().filter(is_known).count();
+            // Values such as "visible" and "parent" are also known column names. So a line with many numbers scores
+            // low, because a header has hardly any.
+            let numbers = line.cells.iter().filter(|cell| cell.text().parse::<f64>().is_ok()).count();
+            if known > numbers { known } else { known.min(1) }
+        };
+        let (mut table, sheet_note) = table(source, options, score_with)?;
+        let others = std::mem::take(&mut table.others);
+        let first_sheet = OutlineSheet { name: table.name.clone(), rows: table.rows(), is_read: true, is_alike: true };
+        let read = [&table].into_iter().chain(others.iter().filter(|_| options.reads_all_sheets));
+        let encoding = table.lacks_encoding.then(|| doubt_about_encoding(read.flat_map(|one| &one.lines)));
+        let encoding = encoding.transpose()?.flatten();
+        let header = find_header(&table.lines, options, !named.is_empty(), |line| score_with(line, true))?;
+        let mut sheet = Self::below_header(table, header, options);
+        sheet.doubts.extend(encoding);
+        sheet.notes.splice(..0, sheet_note);
+        let line = sheet.headings.line;
+        let refuse = |why| Faults::from(Unreadable { line, why });
+        if !sheet.outline.sheets.is_empty() {
+            sheet.add_sheets(first_sheet, others, options).map_err(refuse)?;
+        }
+        sheet.remove_guard();
+        sheet.remove_headings(options).map_err(refuse)?;
+        if !sheet.headings.places.is_empty() {
+            let name = |line: &Line| sheet.headings.places.split(line.number).0.unwrap_or_default().to_owned();
+            let names: Vec<_> = sheet.lines.iter().map(name).collect();
+            sheet.add_column("Sheet name", &names);
+        }
+        Ok(sheet)
+    }
+
+    /// Splits a table into its header, at the index `above`, and its rows.
+    fn below_header(table: Table, (above, has_header): (usize, bool), options: &Options) -> Self {
+        let Table { mut lines, sheets, has_commas, .. } = table;
+        let first = &lines[above];
+        let line = first.number;
+        let fields = first.fields;
+        let mut outline = Outline { sheets, header_row: has_header.then_some(line), ..Outline::default() };
+        let mut notes = Vec::new();
+        let names: Vec<_> = if has_header {
+            let is_wide = options.reads_extra_cells || has_intact_rows(&lines[above..], has_commas);
+            let width = if is_wide { lines[above..].iter().map(Line::width).max().unwrap_or(0) } else { first.width() };
+            let names = (0..width).map(|column| first.text(column).to_owned()).collect();
+            if above > 0 {
+                let starts = lines[..above].iter().filter_map(|line| line.filled().next()).map(Cell::text);
+                notes.push(format!("lines above the header were skipped: {above} ({})", listed(starts)));
+            }
+            outline
+                .rows
+                .extend(lines[..above].iter().take(MAX_ABOVE).map(|line| OutlineRow::of(line, Role::AboveHeader)));
+            outline.rows.push(OutlineRow::of(first, Role::Header));
+            lines.drain(..=above);
+            names
+        } else {
+            notes.push("there is no header: the first row is an item".to_owned());
+            let width = first.fields.or_else(|| lines.iter().map(Line::width).max());
+            (1..=width.unwrap_or(0)).map(|position| position.to_string()).collect()
+        };
+        let with_end = with_empty_end(&lines, names.len(), has_commas).unwrap_or(0);
+        let fields = fields.map(|fields| with_end.max(fields).max(names.len()));
+        let headings = Headings { names, line, added: 0, places: Places::default() };
+        Self { headings, fields, lines, outline, doubts: Vec::new(), doubt_about_headings: None, notes }
+    }
+
+    /// Describes the sheets of a workbook, and appends the similar ones or asks about them.
+    fn add_sheets(&mut self, first: OutlineSheet, others: Vec<Table>, options: &Options) -> Result<(), String> {
+        let Self { headings, lines, outline, .. } = self;
+        let others = OtherSheets::compare(others, &headings.names, outline.header_row.is_some());
+        outline.visible_sheets = [first.clone()].into_iter().chain(others.outline(options.reads_all_sheets)).collect();
+        if options.reads_all_sheets {
+            let offset = headings.places.add(&first.name);
+            lines.iter_mut().for_each(|line| line.number += offset);
+            outline.rows.iter_mut().for_each(|row| row.line += offset);
+            headings.line += offset;
+            let read = outline.visible_sheets.iter().filter(|sheet| sheet.is_read).map(|sheet| &*sheet.name);
+            self.notes.push(format!("sheets that were read: {}", listed(read)));
+            let hidden =
+                outline.sheets.iter().filter(|name| outline.visible_sheets.iter().all(|one| one.name != **name));
+            let hidden = listed(hidden.map(String::as_str));
+            self.notes.extend((!hidden.is_empty()).then(|| format!("hidden sheets were skipped: {hidden}")));
+            self.notes.extend(others.append(&mut headings.names, lines, &mut headings.places)?);
+        } else if options.sheet.is_none() {
+            self.doubts.extend(others.doubt(&first.name, headings.line));
+            self.notes.extend(others.warning());
+        }
+        Ok(())
+    }
+
+    /// Restores the texts of a guarded export. In any other file, an apostrophe inside a text belongs to that text.
+    fn remove_guard(&mut self) {
+        if !self.headings.names.iter().any(|name| plain(name) == plain(GUARD_COLUMN)) {
+            return;
+        }
+        for cell in self.lines.iter_mut().flat_map(|line| &mut line.cells) {
+            if let Cow::Owned(text) = unguarded(&cell.raw) {
+                cell.raw = text.into();
+            }
+        }
+    }
+
+    fn remove_headings(&mut self, options: &Options) -> Result<(), String> {
+        let read = self.outline.visible_sheets.iter().filter(|sheet| sheet.is_read);
+        let sheets: Vec<_> = read.map(|sheet| &*sheet.name).collect();
+        let marked = Marked::find(&self.lines, &options.heading_rows, &sheets, &self.headings.places)?;
+        self.doubt_about_headings = options.heading_rows.is_empty().then(|| marked.doubt()).flatten();
+        self.notes.extend(marked.sentences());
+        self.outline.rows.extend(marked.outline());
+        let groups = marked.groups();
+        let numbers = marked.into_numbers();
+        self.lines.retain(|line| !numbers.contains(&line.number));
+        if !groups.is_empty() {
+            self.add_column("Group heading", &groups);
+        }
+        Ok(())
+    }
+
+    /// Adds a column that the user can give a meaning, with one of `texts` for each row.
+    fn add_column(&mut self, name: &str, texts: &[String]) {
+        let width = self.headings.names.len();
+        self.lines.iter_mut().zip(texts).for_each(|(line, text)| line.add_column(width, text));
+        self.headings.names.push(name.to_owned());
+        self.headings.added += 1;
+        self.fields = self.fields.map(|fields| fields + 1);
+    }
+
+    /// Assigns meanings to the columns, for a store with these locations. `outline` is filled in as far as possible,
+    /// even if this fails.
+    pub fn recognise(self, options: &Options, store: &[Location], outline: &mut Outline) -> Result<Sheet, Faults> {
+        let Self { headings, mut lines, doubts, mut notes, .. } = self;
+        let header = (headings.line, self.fields);
+        let columns = OutlineColumn::all(&headings.names, &lines);
+        *outline = Outline { columns, places: headings.places.clone(), ..self.outline };
+        let skips_sheet = outline.visible_sheets.iter().any(|sheet| !sheet.is_read && sheet.rows > 0);
+        outline.needs_review = self.doubt_about_headings.is_some() || skips_sheet && options.sheet.is_none();
+        let order = &outline.sheets;
+        outline.visible_sheets.sort_by_cached_key(|sheet| order.iter().position(|name| *name == sheet.name));
+        // Translate headings only if the file cannot be imported without that. A newly recognised key would add the
+        // items again, and newly recognised titles would turn a stock count into a list of products.
+        let is_stuck = || {
+            let mut lines = lines.clone();
+            let mapping = Mapping::new(headings.clone(), &mut lines, options, store, &mut outline.clone());
+            mapping.and_then(|mapping| mapping.check_doubts(header.0, &lines)).is_err()
+        };
+        let translates = options.translates || headings.names.iter().any(|name| languages::knows(name)) && is_stuck();
+        let options = Options { translates, ..options.clone() };
+        let mapping = Mapping::new(headings, &mut lines, &options, store, outline)?;
+        let headings = self.doubt_about_headings.filter(|_| mapping.format.is_generic());
+        notes.splice(..0, mapping.describe());
+        notes.extend(exponents::expand(&mapping, &mut lines).sentences(&mapping.places));
+        Ok(Sheet { lines, mapping, header, options, doubts, headings, notes })
+    }
+}
+
+/// The index of the line that is or would be the header, and whether it is one. `has_names` is true if the user has
+/// named columns by their headings.
+fn find_header(
+    lines: &[Line],
+    options: &Options,
+    has_names: bool,
+    score: impl Fn(&Line) -> usize,
+) -> Result<(usize, bool), Unreadable> {
+    let Some((above, is_shaped)) = header_line::find(lines, &score) else {
+        let why = format!("the file is empty: the header is {}", COLUMNS.join(","));
+        return Err(Unreadable { line: 1, why });
+    };
+    let first = &lines[above];
+    let chosen = options.columns.iter().filter(|choice| !choice.column.is_empty() && choice.target != Target::Nothing);
+    let chosen: Vec<_> = chosen.collect();
+    match options.header_row {
+        Some(HeaderRow::Missing) => Ok((above, false)),
+        Some(HeaderRow::Line(line)) => {
+            let why = "no row begins in this line: give --header-row the line that has the headings".to_owned();
+            lines.iter().position(|one| one.number == line).map(|at| (at, true)).ok_or(Unreadable { line, why })
+        }
+        None if has_names => Ok((above, true)),
+        None if chosen.is_empty() => Ok((above, is_shaped || score(first) > 0 || !first.has_number())),
+        None => Ok((above, is_header(first, &chosen, score(first), is_shaped))),
+    }
+}
+
+/// Whether cells to the right of the last heading are real columns. In delimited text they may have shifted there,
+/// unless all rows have as many fields as the header.
+fn has_intact_rows(table: &[Line], has_commas: bool) -> bool {
+    table.iter().all(|line| line.fields == table[0].fields) && !(has_commas && table[1..].iter().all(may_be_split))
+}
+
+/// Whether two adjacent cells may be one price that was split at its decimal comma.
+fn may_be_split(line: &Line) -> bool {
+    line.cells.windows(2).any(|pair| {
+        let [before, after] = [&pair[0], &pair[1]].map(Cell::text);
+        let whole = money::split_price(before).1;
+        pair.iter().all(|cell| cell.kind == Kind::Bare)
+            && is_digits(whole)
+            && before.ends_with(whole)
+            && after.starts_with(|c: char| c.is_ascii_digit())
+            && !after.contains('.')
+    })
+}
+
+/// The number of fields per row, if most rows have that many and no row has a value beyond the header's `width`. This
+/// accepts programs that end each row with a separator. Returns `None` if rows such as `8,90,` may instead have a
+/// decimal comma before an empty cell.
+fn with_empty_end(lines: &[Line], width: usize, has_commas: bool) -> Option<usize> {
+    let fields = lines.iter().map(|line| line.fields).max()?;
+    let longest = || lines.iter().filter(|line| line.fields == fields);
+    let is_regular = longest().count() * 2 > lines.len() && lines.iter().all(|line| line.width() <= width);
+    if is_regular && !(has_commas && longest().all(may_be_split)) { fields } else { None }
+}
+
+/// Whether the first row is a header, when the user has given columns by position. It is if it has several known names,
+/// or words in the numeric columns.
+fn is_header(first: &Line, chosen: &[&ColumnChoice], score: usize, is_shaped: bool) -> bool {
+    use Field::{Cost, ItemNumber, OnHand, Price, Quantity};
+    let numeric =
+        chosen.iter().filter(|one| matches!(one.target, Target::Field(Price | Cost | Quantity | OnHand | ItemNumber)));
+    let cells: Vec<_> = numeric.filter_map(|one| Some(first.text(one.position()?))).collect();
+    let is_word = |text: &&str| (is_shaped || !text.is_empty()) && !text.contains(|c: char| c.is_ascii_digit());
+    score > 1 || !cells.is_empty() && cells.iter().all(is_word)
+}
+
+/// Asks for the encoding of a workbook that does not declare one. For Western text the question is returned as `Ok` and
+/// does not stop a script, because earlier releases read such text correctly without asking.
+fn doubt_about_encoding<'a>(lines: impl Iterator<Item = &'a Line>) -> Result<Option<Faults>, Faults> {
+    let cells = lines.flat_map(|line| line.cells.iter().map(|cell| (line.number, &cell.raw)));
+    let mut foreign = cells.filter(|(_, text)| !text.is_ascii()).peekable();
+    let Some(&(line, _)) = foreign.peek() else { return Ok(None) };
+    let bytes: Vec<_> = foreign.flat_map(|(_, text)| text.chars().chain([' '])).map(|c| c as u8).collect();
+    let why = "the workbook does not say which encoding its text has: say so with --encoding".to_owned();
+    let question = encodings::question(line, why, &bytes);
+    if question.remedies.iter().any(|remedy| remedy.is_suggested) { Ok(Some(question)) } else { Err(question) }
+}
+
+/// Reads a workbook, a feed or delimited text into a table, with an optional note for the user. `score` counts the
+/// known headings in a row, including foreign ones if its second argument is true.
+fn table(
+    source: impl Read,
+    options: &Options,
+    score: impl Fn(&Line, bool) -> usize,
+) -> Result<(Table, Option<String>), Faults> {
+    let refuse = |why| Faults::from(Unreadable { line: 1, why });
+    let mut bytes = Vec::new();
+    let read = source.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes);
+    if read.map_err(|error| refuse(format!("the file cannot be read: {error}")))? > MAX_BYTES {
+        return Err(refuse(format!("the file has more than {} GiB: split it", MAX_BYTES >> 30)));
+    }
+    let has_items =
+        |table: &Table, translates| table.lines.iter().take(MAX_ABOVE + 1).any(|line| score(line, translates) > 1);
+    if let Some(found) = workbook::read(&bytes, options, has_items).map_err(refuse)? {
+        return Ok(found);
+    }
+    let encoding = options.encoding.or_else(|| product_feed::encoding_of(&bytes));
+    let decoded: Option<Cow<'_, str>> = match encoding.map(|encoding| encoding.decode(&bytes)) {
+        Some((_, used, true)) => {
+            return Err(refuse(format!("the file is not in {}: name another --encoding", used.name())));
+        }
+        other => other.map(|(text, ..)| text),
+    };
+    let text = decoded.as_deref().map_or(&bytes[..], str::as_bytes);
+    let table = if product_feed::is_feed(text) {
+        product_feed::read(text).map_err(Faults::from)
+    } else {
+        delimited::read(text, |line| score(line, true))
+    };
+    let ignored = options.sheet.as_ref().map(|_| "--sheet").or(options.reads_all_sheets.then_some("--sheets"));
+    Ok((table?, ignored.map(|option| format!("{option} was ignored: this is not a workbook"))))
+}
