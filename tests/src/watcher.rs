@@ -18,7 +18,7 @@ use catalog_net::{
 };
 use cluster_layout::Layout;
 use futures::{StreamExt, TryStreamExt, stream::BoxStream};
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use serde::Deserialize;
 use tokio::{
     task::JoinHandle,

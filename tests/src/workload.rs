@@ -12,7 +12,7 @@ use std::{
 use catalog_net::client::CatalogClient;
 use futures::future::join_all;
 use rand::{
-    Rng, SeedableRng,
+    RngExt, SeedableRng,
     rngs::StdRng,
     seq::{IndexedRandom, IteratorRandom},
 };
@@ -287,7 +287,7 @@ async fn settle(plan: &Plan, began: Instant, mut all: History) -> History {
 async fn repeat_at_the_end(plan: &Plan, began: Instant, all: &History) -> History {
     let mut rng = StdRng::seed_from_u64(plan.seed);
     let placed = all.writes.iter().filter(|write| write.is_order() && matches!(write.outcome, Outcome::Ok(_)));
-    let chosen = placed.choose_multiple(&mut rng, REPEATED_LAST);
+    let chosen = placed.sample(&mut rng, REPEATED_LAST);
     let give_up = Instant::now() + SETTLE_TIMEOUT;
     let shares = chosen.chunks(REPEATED_LAST.div_ceil(SETTLERS)).map(|share| {
         let (mut buyer, mut rng) = (plan.buyer(0, began), StdRng::seed_from_u64(rng.random()));

@@ -7,7 +7,7 @@ use std::{
 
 use catalog_rules::rows::Table;
 use openraft::storage::RaftLogStorage;
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use rocksdb::WriteBatch;
 use tempfile::TempDir;
 

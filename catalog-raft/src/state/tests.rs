@@ -12,7 +12,7 @@ use catalog_rules::{
 };
 use futures::stream;
 use openraft::{EntryPayload, RaftSnapshotBuilder, entry::RaftEntry, storage::RaftStateMachine};
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use rocksdb::WriteBatch;
 
 use super::{

@@ -10,7 +10,7 @@ use std::{
     time::Duration,
 };
 
-use rand::Rng;
+use rand::RngExt;
 use tokio::{
     runtime::{self, Handle},
     sync::oneshot,

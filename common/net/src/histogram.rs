@@ -69,10 +69,10 @@ impl Histogram {
     }
 
     /// Each bucket's upper bound in the exported unit (seconds for durations), with its non-cumulative count. The last
-    /// bound is `f64::MAX`, which represents infinity.
+    /// bound is infinite.
     pub fn buckets(&self) -> Vec<(f64, u64)> {
         let bound = |bucket: usize| match bucket + 1 {
-            BUCKETS => f64::MAX,
+            BUCKETS => f64::INFINITY,
             _ => 2f64.powi(bucket as i32 + self.from as i32) / self.in_one,
         };
         self.buckets.iter().enumerate().map(|(n, count)| (bound(n), count.load(Relaxed))).collect()
@@ -117,8 +117,8 @@ mod tests {
             let found = bound_of(Histogram::times(), micros);
             assert!((found - bound).abs() < 1e-9, "{micros} µs: {found}");
         }
-        assert_eq!(bound_of(Histogram::times(), 8_388_609), f64::MAX);
-        assert_eq!(bound_of(Histogram::sizes(), u64::MAX), f64::MAX);
+        assert_eq!(bound_of(Histogram::times(), 8_388_609), f64::INFINITY);
+        assert_eq!(bound_of(Histogram::sizes(), u64::MAX), f64::INFINITY);
     }
 
     #[test]

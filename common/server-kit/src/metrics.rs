@@ -68,8 +68,7 @@ impl<F: Fn(&mut Exposition<'_>) + Send + Sync + 'static> Collector for Written<F
     }
 }
 
-/// Writes the metrics of a `/metrics` page, each under its full name. Label values are not escaped, so they must not
-/// contain quotes, backslashes or newlines.
+/// Writes the metrics of a `/metrics` page, each under its full name.
 #[derive(Debug)]
 pub struct Exposition<'a> {
     encoder: DescriptorEncoder<'a>,

@@ -45,14 +45,16 @@ impl Certificate {
     }
 
     pub(crate) fn from_der(der: &[u8]) -> Result<Self, Error> {
-        let fields = x509_cert::Certificate::from_der(der).map_err(Error::about("not a certificate"))?.tbs_certificate;
-        let names = fields.get::<SubjectAltName>().map_err(Error::about("unreadable names in a certificate"))?;
+        let certificate = x509_cert::Certificate::from_der(der).map_err(Error::about("not a certificate"))?;
+        let fields = certificate.tbs_certificate();
+        let names =
+            fields.get_extension::<SubjectAltName>().map_err(Error::about("unreadable names in a certificate"))?;
         Ok(Self {
             names: names.iter().flat_map(|(_, names)| &names.0).filter_map(text).collect(),
-            issuer: fields.issuer.to_string().trim_start_matches("CN=").to_owned(),
-            subject: fields.subject.to_string().trim_start_matches("CN=").to_owned(),
-            begins: fields.validity.not_before.to_system_time(),
-            ends: fields.validity.not_after.to_system_time(),
+            issuer: fields.issuer().to_string().trim_start_matches("CN=").to_owned(),
+            subject: fields.subject().to_string().trim_start_matches("CN=").to_owned(),
+            begins: fields.validity().not_before.to_system_time(),
+            ends: fields.validity().not_after.to_system_time(),
             fingerprint: sha256(der),
         })
     }

@@ -134,7 +134,7 @@ impl Counted {
         for ((bound, now), (_, before)) in self.buckets.iter().zip(&earlier.buckets) {
             let count = (now - before) as f64;
             // The last bucket has no upper bound, so use its lower bound.
-            let upto = if *bound == f64::MAX { from } else { *bound };
+            let upto = if bound.is_infinite() { from } else { *bound };
             if count > 0.0 && below + count >= rank {
                 return from + (upto - from) * (rank - below) / count;
             }

@@ -8,7 +8,7 @@ use std::{collections::BTreeSet, fs, path::PathBuf, process::Stdio, time::Durati
 use anyhow::{Context, ensure};
 use cluster_config::launch::ARCHIVER;
 use rand::{
-    Rng, SeedableRng,
+    RngExt, SeedableRng,
     rngs::StdRng,
     seq::{IndexedRandom, SliceRandom},
 };

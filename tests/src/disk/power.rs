@@ -10,7 +10,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use rand::{Rng, RngCore, SeedableRng, rngs::StdRng};
+use rand::{Rng, RngExt, SeedableRng, rngs::StdRng};
 
 use super::undo_log::{Change, FILE, Name, Pending};
 

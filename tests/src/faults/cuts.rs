@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use rand::{Rng, seq::IteratorRandom};
+use rand::{RngExt, seq::IteratorRandom};
 
 /// Machines are numbered from 1.
 #[derive(Debug)]
@@ -14,11 +14,11 @@ pub(super) struct Cuts {
 
 impl Cuts {
     /// Any such pattern in which `victim` loses a link. There must be three machines or more.
-    pub fn draw(machines: u64, victim: u64, rng: &mut impl Rng) -> Self {
+    pub fn draw(machines: u64, victim: u64, rng: &mut impl RngExt) -> Self {
         loop {
             let all = Vec::from_iter((1..=machines).flat_map(|higher| (1..higher).map(move |lower| (lower, higher))));
             let count = rng.random_range(1..all.len());
-            let cuts = Self { machines, pairs: all.into_iter().choose_multiple(rng, count).into_iter().collect() };
+            let cuts = Self { machines, pairs: all.into_iter().sample(rng, count).into_iter().collect() };
             if (1..=machines).any(|other| cuts.separate(victim, other)) && cuts.majorities().next().is_some() {
                 return cuts;
             }

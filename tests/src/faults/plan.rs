@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use cluster_layout::Layout;
-use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
+use rand::{RngExt, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use serde::Serialize;
 
 use super::{Kind, kind::Needs, sickness::Demands};

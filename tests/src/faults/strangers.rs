@@ -12,7 +12,7 @@ use std::{
 use bytes::BytesMut;
 use catalog_model::frame::put_frame;
 use catalog_net::frame::{HANDSHAKE, Hello, MAGIC, Purpose, ReplicaProgram};
-use rand::{Rng, RngCore, SeedableRng, rngs::StdRng, seq::IndexedRandom};
+use rand::{Rng, RngExt, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,

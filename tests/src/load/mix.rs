@@ -2,7 +2,7 @@
 
 use std::{cell::Cell, ops::RangeInclusive, str::FromStr};
 
-use rand::{Rng, distr::Distribution};
+use rand::{RngExt, distr::Distribution};
 use rand_distr::Zipf;
 use uuid::Uuid;
 
@@ -127,7 +127,7 @@ impl Requests {
     }
 
     /// Overwrites `request` with the next request.
-    pub fn next(&self, rng: &mut impl Rng, request: &mut Vec<u8>) {
+    pub fn next(&self, rng: &mut impl RngExt, request: &mut Vec<u8>) {
         let index = match &self.choice {
             Choice::Single => 0,
             Choice::Uniform => rng.random_range(0..self.items.count),

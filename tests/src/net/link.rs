@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rand::Rng;
+use rand::RngExt;
 
 /// Time until a lost piece is sent again (RFC 6298 with Linux's values). It doubles with each further loss.
 const RETRANSMISSION: Duration = Duration::from_millis(200);

@@ -2,7 +2,7 @@
 //! asks for it. It books what it meant, so the checks notice a wrong guess, and a refusal that changed something.
 
 use anyhow::ensure;
-use rand::{Rng, seq::IteratorRandom};
+use rand::{RngExt, seq::IteratorRandom};
 use reqwest::Method;
 use serde_json::Value;
 

@@ -1,7 +1,7 @@
 //! A cashier who sells baskets of kits and loose parts, takes goods back, pays refunds, and keeps the receipts.
 
 use anyhow::Context;
-use rand::{Rng, rngs::StdRng, seq::IteratorRandom};
+use rand::{RngExt, rngs::StdRng, seq::IteratorRandom};
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};

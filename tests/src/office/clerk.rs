@@ -2,7 +2,7 @@
 
 use anyhow::{Context, ensure};
 use rand::{
-    Rng,
+    RngExt,
     seq::{IndexedRandom, SliceRandom},
 };
 use reqwest::Method;

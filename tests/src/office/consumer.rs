@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
-use rand::Rng;
+use rand::RngExt;
 use reqwest::Method;
 use serde::Deserialize;
 use tokio::time::timeout;

@@ -1,6 +1,6 @@
 //! The customers of a limited sale: those who wait for their turn, and one who tries every way round the list.
 
-use rand::Rng;
+use rand::RngExt;
 use reqwest::Method;
 use serde_json::{Value, json};
 use uuid::Uuid;

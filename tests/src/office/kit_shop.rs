@@ -1,6 +1,6 @@
 //! A shop with two kits and their two parts. Cashiers compete for the parts, while a visitor reads the cached items.
 
-use rand::Rng;
+use rand::RngExt;
 use reqwest::Method;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};

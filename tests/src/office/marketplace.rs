@@ -1,6 +1,6 @@
 //! An order as the merchant's marketplace has it. The marketplace rewrites orders in the ways that real ones do.
 
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use serde_json::{Value, json};
 use uuid::Uuid;
 

@@ -8,7 +8,7 @@ use std::{
 use anyhow::Context;
 use futures::future::{join_all, join3};
 use jiff::{SignedDuration, Timestamp};
-use rand::Rng;
+use rand::RngExt;
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::time::Instant;

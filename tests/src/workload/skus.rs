@@ -9,7 +9,7 @@ use std::{
 };
 
 use rand::{
-    Rng,
+    RngExt,
     rngs::StdRng,
     seq::{IndexedRandom, SliceRandom},
 };

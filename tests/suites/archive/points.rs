@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use cluster_config::launch::ARCHIVER;
-use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
+use rand::{RngExt, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use serde_json::json;
 use tests::{
     Options, TestCluster,
@@ -38,7 +38,7 @@ async fn any_revision_has_the_state_hash_that_the_replicas_had() {
         }
     }
     cluster.wait_archived().await.unwrap();
-    for state in states.choose_multiple(&mut random, 8).chain([&states[0], &states[60]]) {
+    for state in states.sample(&mut random, 8).chain([&states[0], &states[60]]) {
         assert_eq!(&recovered(&archive, &["--until", &state.0.to_string()]).await, state);
     }
 

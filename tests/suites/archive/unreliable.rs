@@ -7,7 +7,7 @@ use std::{
 
 use archive::{BaseName, Heartbeat, HistoryId, Keys, Note};
 use cluster_config::launch::ARCHIVER;
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use reqwest::Method;
 use tests::{
     Options, TestCluster,

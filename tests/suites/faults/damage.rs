@@ -3,7 +3,7 @@
 
 use std::{fs, os::unix::fs::FileExt, path::Path, time::Duration};
 
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use tests::{
     Client, Options, TestCluster,
     disk::damage::{FILES, copy, files, flip},

@@ -6,7 +6,7 @@ use bytes::BytesMut;
 use catalog_model::frame::put_frame;
 use catalog_net::frame::{HANDSHAKE, Hello, MAGIC, Purpose, ReplicaProgram};
 use futures::future::join_all;
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use tests::{Client, Options, TestCluster, eventually, try_eventually};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},

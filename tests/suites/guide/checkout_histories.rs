@@ -7,7 +7,7 @@
 use std::{collections::BTreeMap, sync::Mutex};
 
 use futures::{StreamExt, future::join_all, stream};
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use serde_json::{Value, json};
 use tests::{Client, Options, Request, TestCluster};
 

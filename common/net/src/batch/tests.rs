@@ -263,7 +263,7 @@ async fn a_batch_waits_for_clients_that_return_at_once() {
 }
 
 async fn p99_of_random_arrivals(batcher: &Batcher<(), usize, ()>, per_second: f64) -> Duration {
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
     let (mut rng, mut due, mut running) = (rand::rngs::StdRng::seed_from_u64(1), Instant::now(), JoinSet::new());
     for _ in 0..per_second as u32 * 20 {
         due += Duration::from_secs_f64(-rng.random_range(1e-9..1.0_f64).ln() / per_second);

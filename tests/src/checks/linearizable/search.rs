@@ -8,7 +8,7 @@
 
 use std::{collections::HashSet, hash::Hash, time::Duration};
 
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 
 pub(super) trait Model: Copy + Eq + Hash + std::fmt::Debug {
     /// An operation with its answer.

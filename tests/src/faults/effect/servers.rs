@@ -1,7 +1,7 @@
 //! Chooses the servers and the links that a fault hits.
 
 use cluster_layout::Layout;
-use rand::{Rng, SeedableRng, rngs::StdRng, seq::IteratorRandom};
+use rand::{RngExt, SeedableRng, rngs::StdRng, seq::IteratorRandom};
 
 use crate::{
     faults::plan::Victim,
@@ -98,7 +98,7 @@ pub(super) fn any_links(servers: &Servers, severity: f64) -> Vec<Pair> {
     let mut all = one_way(&servers.catalogs, &servers.all());
     all.retain(|(one, other)| one < other);
     let count = 1 + (severity * all.len() as f64 / 2.0) as usize;
-    let chosen = all.into_iter().choose_multiple(&mut rng, count);
+    let chosen = all.into_iter().sample(&mut rng, count);
     let directions = |(one, other): Pair| match rng.random_range(0..4) {
         0 => vec![(one, other)],
         1 => vec![(other, one)],

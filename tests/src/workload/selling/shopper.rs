@@ -10,7 +10,7 @@ use std::{
 };
 
 use futures::future::{join, join_all};
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 use uuid::Uuid;
 

@@ -10,7 +10,7 @@ use std::{
 use ::tests::load::stats::Stats;
 use anyhow::Context;
 use futures::{StreamExt, TryStreamExt, stream::FuturesUnordered};
-use rand::{Rng, SeedableRng, rngs::SmallRng};
+use rand::{RngExt, SeedableRng, rngs::SmallRng};
 use tokio::{sync::mpsc, time::timeout};
 
 use crate::figure::Sample;

@@ -3,7 +3,7 @@
 use catalog_model::{Action, Command, CommandId, Item, KeyOrigin, NewItem, words};
 use catalog_rules::{Catalogue, Level};
 use criterion::Criterion;
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 
 use crate::apply::Nothing;
 

@@ -97,10 +97,12 @@ impl<'a> Multipart<'a> {
 
     async fn request_completion(&self) -> Result<(), Failure> {
         let S3 { http, bucket, .. } = self.s3;
+        let etags = || self.etags.iter().map(String::as_str);
+        let body = bucket.complete_multipart_upload(None, &self.path, &self.id, etags()).body();
+        let body = body.map_err(|error| Failure::Permanent(error.into()))?;
         let response = self.s3.attempt(SILENT_TIMEOUT, |credentials| {
-            let etags = self.etags.iter().map(String::as_str);
-            let action = bucket.complete_multipart_upload(Some(credentials), &self.path, &self.id, etags);
-            http.post(action.sign(VALID)).body(action.body())
+            let action = bucket.complete_multipart_upload(Some(credentials), &self.path, &self.id, etags());
+            http.post(action.sign(VALID)).body(body.clone())
         });
         response::document(response.await?, "CompleteMultipartUploadResult", COMPLETION_TIMEOUT).await.map(drop)
     }

@@ -1,10 +1,13 @@
 //! Stores objects in a bucket of Amazon S3 or of a compatible server.
+//!
+//! rusty-s3 signs the requests and parses the responses. A complete client such as object_store would not replace this
+//! code: it retries neither a listing nor the end of an upload whose response is cut off, and it takes a proxy's HTML
+//! page for an empty bucket.
 
 use std::{io::Write, time::Duration};
 
 use anyhow::{Context, anyhow};
 use bytes::Bytes;
-use jiff::Timestamp;
 use reqwest::{Certificate, Client, RequestBuilder, Response, StatusCode, Url, header, redirect};
 use rusty_s3::{
     Bucket, Credentials, S3Action, UrlStyle,
@@ -169,10 +172,8 @@ impl S3 {
                 if before.is_some_and(|before| key >= before) {
                     return Ok(false);
                 }
-                let modified: Timestamp = found
-                    .last_modified
-                    .context("the S3 listing lacks LastModified: check AWS_ENDPOINT_URL")?
-                    .parse()?;
+                let modified =
+                    found.last_modified.context("the S3 listing lacks LastModified: check AWS_ENDPOINT_URL")?;
                 objects.push(Object {
                     key: key.to_owned(),
                     bytes: found.size.unwrap_or(0),

@@ -1,10 +1,10 @@
-//! Seeded histories of three copies of the folder and three machines. The data is a set here; `tests/suites/archive/tokens.rs`
-//! has histories with real servers, backups and archives.
+//! Seeded histories of three copies of the folder and three machines. The data is a set here;
+//! `tests/suites/archive/tokens.rs` has histories with real servers, backups and archives.
 
 use std::{collections::BTreeSet, time::Duration};
 
 use cluster_tls::sha256;
-use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
+use rand::{RngExt, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use server_kit::security::token_file::{self, Contents, Removals};
 
 use super::world::{ALL, Folder, Store};
