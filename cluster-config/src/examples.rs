@@ -10,7 +10,7 @@ use cluster_layout::{
 use installer::init::{EMPTY_FILE, HEADER};
 use server_kit::say;
 
-use crate::{launch::Cluster, run_files, run_folder};
+use crate::{clusters, launch::Cluster, run_files};
 
 /// Sets the layout's `items` to an empty item file, unless `items` is already set. The choice must be saved in the
 /// layout, because a leader loads the initial items at every start while the store is still empty.
@@ -34,7 +34,7 @@ pub fn leave_out(cluster: &mut Cluster) -> anyhow::Result<()> {
         run_files::create(&cluster.run_dir)?;
         edit::save(&file, HEADER).with_context(|| format!("cannot write {}", file.display()))?;
     }
-    run_folder::rewrite(cluster, |text| edit::with_items(text, Path::new(EMPTY_FILE)))?;
+    clusters::rewrite(cluster, |text| edit::with_items(text, Path::new(EMPTY_FILE)))?;
     say!("the store starts empty: {} now has items = \"{EMPTY_FILE}\"", cluster.selector);
     Ok(())
 }
@@ -47,10 +47,10 @@ mod tests {
     fn later_starts_of_a_shipped_layout_find_the_empty_file() {
         let folder = tempfile::tempdir().unwrap();
         let run_dir = folder.path().join("run");
-        leave_out(&mut run_folder::create(None, &run_dir).unwrap()).unwrap();
+        leave_out(&mut clusters::create(None, &run_dir).unwrap()).unwrap();
         std::fs::create_dir(run_dir.join("catalog-1")).unwrap();
         for config in [None, Some("4")] {
-            let mut later = run_folder::create(config, &run_dir).unwrap();
+            let mut later = clusters::create(config, &run_dir).unwrap();
             leave_out(&mut later).unwrap();
             assert_eq!(std::fs::read_to_string(later.layout.items.unwrap()).unwrap().lines().count(), 1);
         }
@@ -60,7 +60,7 @@ mod tests {
     fn an_existing_store_is_left_alone() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::create_dir(folder.path().join("catalog-2")).unwrap();
-        let error = leave_out(&mut run_folder::create(None, folder.path()).unwrap()).unwrap_err();
+        let error = leave_out(&mut clusters::create(None, folder.path()).unwrap()).unwrap_err();
         assert!(error.to_string().contains("catalogctl withdraw"), "{error}");
         assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1);
     }

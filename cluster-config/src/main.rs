@@ -6,8 +6,9 @@ use std::{path::PathBuf, process::ExitCode};
 use clap::{CommandFactory, Parser, Subcommand};
 use cluster_authority::Authority;
 use cluster_config::{
+    clusters,
     containers::{Compose, PROJECT, SECRETS},
-    examples, run_folder,
+    examples,
 };
 use cluster_layout::Layout;
 use installer::{bundle, host};
@@ -260,8 +261,8 @@ async fn main() -> ExitCode {
 async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
     let config = cli.config.as_deref();
     let run_dir = cli.run_dir.as_deref().unwrap_or("run".as_ref());
-    let local = || run_folder::open(config, run_dir);
-    let named = || run_folder::open_or_named(config, run_dir);
+    let local = || clusters::open(config, run_dir);
+    let named = || clusters::open_or_named(config, run_dir);
     match &cli.command {
         Command::Init(init) => init.run()?,
         Command::Install(install) => install.run().await?,
@@ -303,7 +304,7 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
         }
         Command::Up { from, check, secure, no_examples } => {
             let from = if *check { None } else { programs::to_install(from.as_deref(), run_dir)? };
-            let mut cluster = run_folder::create(config, run_dir)?;
+            let mut cluster = clusters::create(config, run_dir)?;
             if *no_examples {
                 examples::leave_out(&mut cluster)?;
             }
@@ -313,12 +314,12 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
             };
             if code == ExitCode::SUCCESS {
                 commands::rescue::forget_if_staged(run_dir)?;
-                commands::status::print_if_closed(&run_folder::create(config, run_dir)?).await;
+                commands::status::print_if_closed(&clusters::create(config, run_dir)?).await;
             }
             return Ok(code);
         }
         Command::Restore { backup, from } => {
-            let cluster = run_folder::create(config, run_dir)?;
+            let cluster = clusters::create(config, run_dir)?;
             let from = programs::folder(from.as_deref(), run_dir)?;
             commands::restore::restore(&cluster, &from, backup)?;
             // A repeated rescue would otherwise take this store for its own, and reopen it.
@@ -350,7 +351,10 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
         }
         Command::Add { node, at, .. } => commands::replicas::add(named()?, node.as_deref(), at).await?,
         Command::Remove { node } => commands::replicas::remove(named()?, node).await?,
-        Command::Down if run_folder::selector(run_dir)?.is_none() && commands::down::running_in(run_dir).is_none() => {
+        Command::Down
+            if cluster_layout::run_folder::selector(run_dir)?.is_none()
+                && commands::down::running_in(run_dir).is_none() =>
+        {
             say!("nothing is running");
         }
         Command::Down => commands::down::down(&local()?).await?,

@@ -11,7 +11,7 @@ use cluster_authority::Authority;
 use cluster_layout::{Layout, Right, file::replace, folder::create_private, hint::TOOL, layout::edit};
 use server_kit::security::token_file;
 
-use crate::{launch::Cluster, run_folder};
+use crate::{clusters, launch::Cluster};
 
 /// The file name of the containers' layout, inside the folder with their certificates and tokens.
 pub const CONTAINERS_LAYOUT: &str = "layout.toml";
@@ -25,7 +25,7 @@ pub fn processes(cluster: &mut Cluster) -> anyhow::Result<Option<String>> {
             "the cluster runs without TLS or tokens: run {TOOL} down first, which keeps its data, or change it over without a stop \
              as docs/operations/tls.md says"
         );
-        run_folder::rewrite(cluster, |text| edit::secured(text, "tokens.toml"))?;
+        clusters::rewrite(cluster, |text| edit::secured(text, "tokens.toml"))?;
     }
     certify(cluster, &Authority::open_or_make(&cluster.layout)?)?;
     first_token(&cluster.layout)

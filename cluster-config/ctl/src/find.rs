@@ -4,8 +4,10 @@
 use std::{path::PathBuf, time::Duration};
 
 use clap::Args;
-use cluster_config::run_folder;
-use cluster_layout::Layout;
+use cluster_layout::{
+    Layout,
+    run_folder::{self, DEFAULT_LAYOUT},
+};
 use reqwest::Url;
 
 use crate::{
@@ -17,8 +19,6 @@ use crate::{
 pub const ADDRESS: &str = "CATALOG_STORE_ADDRESS";
 /// The environment variable that selects a layout (the cluster's configuration file). Servers read it too.
 pub const CONFIG: &str = "CATALOG_STORE_CONFIG";
-/// The built-in layout to use if no cluster is named, running locally, or installed.
-const DEFAULT_LAYOUT: &str = "4";
 /// Timeout for one attempt if the layout is unknown. It exceeds the front ends' default deadline of 5 s.
 const TIMEOUT: Duration = Duration::from_secs(6);
 /// Extra time for a response to arrive after the front end's own deadline.

@@ -9,10 +9,7 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use cluster_config::{
-    run_files::{self, FOUNDED, is_replica_folder, is_server_file},
-    run_folder,
-};
+use cluster_config::run_files::{self, FOUNDED, is_replica_folder, is_server_file};
 use cluster_layout::{
     folder::{self, GIT_IGNORE},
     hint::TOOL,
@@ -52,7 +49,7 @@ pub fn clean(run_dir: &Path) -> anyhow::Result<()> {
         is_run_folder(run_dir),
         "{shown} does not look like the run folder of a cluster; nothing was removed. Name the right one with --run-dir"
     );
-    let has_own_layout = run_folder::has_layout_copy(run_dir);
+    let has_own_layout = cluster_layout::run_folder::has_layout_copy(run_dir);
     let mut names = run_files::names(run_dir)?;
     // The order makes an interrupted `clean` safe to repeat. A replica's folder shows that the other files belong to a
     // store, and `cluster.json` marks the run folder.

@@ -15,7 +15,7 @@ use catalog_model::{
 };
 use catalog_net::client::{CatalogClient, Error, incarnation_of};
 use cluster_authority::Authority;
-use cluster_config::{launch::Cluster, run_folder};
+use cluster_config::{clusters, launch::Cluster};
 use cluster_layout::{
     CatalogNode,
     hint::{NODE, TOOL},
@@ -152,7 +152,7 @@ impl MembershipChange {
         what: &str,
         change: impl FnOnce(&str) -> Result<String, layout::Error>,
     ) -> anyhow::Result<()> {
-        run_folder::rewrite(&mut self.cluster, change)?;
+        clusters::rewrite(&mut self.cluster, change)?;
         self.say(format!("{what} in {}", self.cluster.selector));
         bundle::refresh(&self.cluster.layout).map(drop)
     }

@@ -16,8 +16,8 @@ use std::{
 
 use anyhow::{Context, ensure};
 use cluster_config::{
+    clusters,
     launch::{ARCHIVER, Cluster, lock_within},
-    run_folder,
 };
 use cluster_layout::{hint::TOOL, layout::edit};
 use http_api::symptoms::HALTED;
@@ -199,7 +199,7 @@ async fn write_backup(
 fn stage(cluster: &mut Cluster, program: &Program, folder: &Path, unfinished: &Unfinished) -> anyhow::Result<()> {
     if !unfinished.plan.blocked.is_empty() {
         say!("blocking the request");
-        run_folder::rewrite(cluster, |text| edit::block_requests(text, &unfinished.plan.blocked))?;
+        clusters::rewrite(cluster, |text| edit::block_requests(text, &unfinished.plan.blocked))?;
     }
     let aside = cluster.run_dir.join(&unfinished.aside);
     say!("keeping the old folders in {}", aside.display());

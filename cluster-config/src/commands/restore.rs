@@ -3,7 +3,7 @@
 use std::{path::Path, process::Command};
 
 use anyhow::{Context, ensure};
-use cluster_config::{launch::Cluster, run_folder};
+use cluster_config::{clusters, launch::Cluster};
 use cluster_layout::hint::TOOL;
 
 use super::down;
@@ -25,5 +25,5 @@ pub(super) fn stage(cluster: &Cluster, mut program: Command, backup: &Path) -> a
     ensure!(status.success(), "nothing was restored: correct the error above, and run this again");
     // Record the layout for the next `up`: with another layout, a replica without the backup might start the Raft
     // group.
-    run_folder::remember(cluster)
+    clusters::remember(cluster)
 }

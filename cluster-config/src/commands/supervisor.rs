@@ -14,8 +14,8 @@ use std::{
 
 use anyhow::Context;
 use cluster_config::{
+    clusters,
     launch::{Cluster, Process, lock_within, supervised_in},
-    run_folder,
 };
 use cluster_layout::LogFormat;
 use rustix::fs::{FlockOperation, flock};
@@ -112,10 +112,10 @@ pub fn run(config: Option<&str>, run_dir: &Path) -> anyhow::Result<()> {
             servers.retain(|node, _| supervised.iter().any(|(known, _)| known == node));
             for (node, process) in supervised {
                 let one = servers.entry(node.clone()).or_insert_with(|| {
-                    let format = run_folder::open(config, &run_dir).map(|cluster| cluster.layout.log_format);
+                    let format = clusters::open(config, &run_dir).map(|cluster| cluster.layout.log_format);
                     Supervised::new(&run_dir, &node, process, format.unwrap_or_default())
                 });
-                one.look(process, || run_folder::open_or_named(config, &run_dir)?.restart_supervised(&node));
+                one.look(process, || clusters::open_or_named(config, &run_dir)?.restart_supervised(&node));
             }
             sleep(POLL);
         }

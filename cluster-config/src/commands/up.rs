@@ -4,8 +4,9 @@ use std::{path::Path, process::ExitCode};
 
 use anyhow::{Context, anyhow, ensure};
 use cluster_config::{
+    clusters,
     launch::{Cluster, State},
-    run_files, run_folder, secure,
+    run_files, secure,
 };
 use cluster_layout::hint::{NODE, TOOL};
 use server_kit::{say, table::table};
@@ -60,7 +61,7 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
         if let Some(from) = from {
             install(cluster, from)?;
         }
-        run_folder::remember(cluster)?;
+        clusters::remember(cluster)?;
         run_files::make_private(&cluster.run_dir)?;
     }
     let mut started = Vec::new();

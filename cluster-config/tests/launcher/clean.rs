@@ -81,7 +81,7 @@ fn clean_keeps_and_names_what_no_cluster_made() {
 fn clean_removes_the_layout_and_secrets_that_the_cluster_made() {
     let test = TestFolder::new("exit 1");
     let run_dir = &test.cluster.run_dir;
-    let mut cluster = cluster_config::run_folder::create(None, run_dir).expect("a cluster");
+    let mut cluster = cluster_config::clusters::create(None, run_dir).expect("a cluster");
     cluster_config::examples::leave_out(&mut cluster).expect("an empty file of items");
     cluster_config::secure::processes(&mut cluster).expect("certificates and a token");
     assert_eq!(test.run(&["clean"]).status, Some(0));

@@ -58,8 +58,8 @@ fn commands_finish_when_nobody_reads_their_output() {
 fn a_new_run_folder_is_closed_to_other_users_and_to_git() {
     let folder = tempfile::tempdir().expect("a folder");
     let run_dir = folder.path().join("run");
-    let cluster = cluster_config::run_folder::create(None, &run_dir).expect("a cluster");
-    cluster_config::run_folder::remember(&cluster).expect("a file");
+    let cluster = cluster_config::clusters::create(None, &run_dir).expect("a cluster");
+    cluster_config::clusters::remember(&cluster).expect("a file");
     assert_eq!(run_dir.metadata().expect("a folder").permissions().mode() & 0o777, 0o700);
     assert_eq!(files(&run_dir), [".gitignore", "cluster.json"]);
 }
@@ -165,7 +165,7 @@ fn restarts_slow_down_and_report_what_the_server_printed() {
         "[ -e \"$0.lost\" ] && { echo 'the disk is lost' >&2; exit 1; }\n: >\"$0.up\"\nexec sleep 1000",
     );
     test.cluster.install_binaries(&test.built()).expect("binaries");
-    cluster_config::run_folder::remember(&test.cluster).expect("a file");
+    cluster_config::clusters::remember(&test.cluster).expect("a file");
     assert!(test.cluster.start("catalog-2").expect("a start"));
     until("it is past its check", || test.cluster.run_dir.join("bin/catalog-raft.up").exists());
     let supervisor = Supervisor::of(&test, &["catalog-2"]);
@@ -208,7 +208,7 @@ fn a_restore_remembers_its_layout_for_the_next_start() {
     let test = TestFolder::new("true");
     let restore = test.run(&["-c", &test.cluster.selector, "restore", "--from", "run/built", "shop.backup"]);
     assert_eq!(restore.status, Some(0), "{restore:?}");
-    let next = cluster_config::run_folder::create(None, &test.cluster.run_dir).expect("a cluster");
+    let next = cluster_config::clusters::create(None, &test.cluster.run_dir).expect("a cluster");
     assert_eq!(next.layout.catalogs, test.cluster.layout.catalogs);
 }
 

@@ -53,7 +53,7 @@ impl TestFolder {
     pub fn running(nodes: &[&str]) -> Self {
         let test = Self::new("exec sleep 1000");
         test.cluster.install_binaries(&test.built()).expect("binaries");
-        cluster_config::run_folder::remember(&test.cluster).expect("a file");
+        cluster_config::clusters::remember(&test.cluster).expect("a file");
         for node in nodes {
             assert!(test.cluster.start(node).expect("a start"));
         }

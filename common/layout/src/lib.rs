@@ -5,6 +5,7 @@ pub mod file;
 pub mod folder;
 pub mod hint;
 pub mod layout;
+pub mod run_folder;
 pub mod syntax;
 pub mod webhooks;
 

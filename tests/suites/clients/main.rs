@@ -190,7 +190,7 @@ fn unittest(python_path: &str) -> Command {
 /// The same on a cluster. `cluster.py` reads the variables.
 fn unittest_on(cluster: &TestCluster, python_path: &str) -> Command {
     // So that `cluster-config` can kill and restart its servers.
-    cluster_config::run_folder::remember(&cluster.cluster).expect("a file");
+    cluster_config::clusters::remember(&cluster.cluster).expect("a file");
     let urls: Vec<_> =
         (1..=cluster.cluster.layout.frontends.len()).map(|id| cluster.url(&format!("frontend-{id}"))).collect();
     let mut command = unittest(python_path);

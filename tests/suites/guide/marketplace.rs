@@ -12,7 +12,7 @@ async fn the_connector_keeps_the_true_stock_of_every_sku() {
     let Some(path) = python_path(&["python-clients"]) else { return };
     let cluster = TestCluster::start("marketplace", Options::new().quiet()).await;
     // So that `cluster-config` can kill and restart its servers.
-    cluster_config::run_folder::remember(&cluster.cluster).expect("a file");
+    cluster_config::clusters::remember(&cluster.cluster).expect("a file");
     let programs = std::path::absolute(tests::cluster::binaries().expect("built programs")).expect("a path");
     let folders = ["tests/suites/guide/marketplace", "tests/suites/clients", "docs/marketplace"];
     let folders = folders.map(|name| file(name).display().to_string()).join(":");

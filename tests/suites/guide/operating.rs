@@ -137,7 +137,7 @@ async fn make_upgrade_restarts_all_and_keeps_all() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restart_with_broken_tokens_stops_no_server() {
     let cluster = TestCluster::start("check-config", Options::single().secure()).await;
-    cluster_config::run_folder::remember(&cluster.cluster).expect("a file");
+    cluster_config::clusters::remember(&cluster.cluster).expect("a file");
     let pids = || cluster.cluster.nodes().iter().map(|node| cluster.cluster.pid(node)).collect::<Vec<_>>();
     let before = pids();
     fs::write(cluster.data("tokens.toml"), "[[token").expect("a file");

@@ -40,7 +40,7 @@ impl Scene {
         let plant =
             |cluster: &TestCluster| cluster.catalogs().iter().for_each(|replica| set_bug(cluster, replica, bug));
         let (cluster, ()) = TestCluster::start_after(name, options, plant).await;
-        cluster_config::run_folder::remember(&cluster.cluster).unwrap();
+        cluster_config::clusters::remember(&cluster.cluster).unwrap();
         // As after `make up`, so that the commands copy no programs.
         for program in ["cluster-config", "catalogctl"] {
             let from = binaries().unwrap().join(program);

@@ -33,7 +33,7 @@ async fn the_recovery_tools_stop_before_a_failed_entry_of_the_previous_release()
     let said = sh(&cluster, &rescue, 3, "another build has used this folder").await;
     assert!(said.contains("has 1 orders") && said.contains("(Buy, id "), "{said}");
 
-    cluster_config::run_folder::remember(&cluster.cluster).unwrap();
+    cluster_config::clusters::remember(&cluster.cluster).unwrap();
     let rescue = format!("{WITH_BUG} cluster-config --run-dir \"$PWD\" rescue");
     sh(&cluster, &rescue, 1, "has run build ").await;
     sh(&cluster, &format!("{rescue} --force"), 0, "blocked requests: ").await;

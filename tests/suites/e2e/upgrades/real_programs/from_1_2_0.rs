@@ -78,7 +78,7 @@ async fn servers_that_are_killed_under_load_start_with_the_new_programs_and_have
 async fn the_launcher_refuses_a_rolling_upgrade_before_it_changes_anything() {
     let Some(old) = binaries_of_1_2_0() else { return };
     let cluster = &start_release(&old, LEVEL_OF_1_2_0, "upgrade-refused", Options::new()).await;
-    cluster_config::run_folder::remember(&cluster.cluster).expect("a file");
+    cluster_config::clusters::remember(&cluster.cluster).expect("a file");
     let processes = || Vec::from_iter(cluster.cluster.nodes().iter().map(|node| cluster.cluster.pid(node)));
     let before = processes();
 

@@ -1,68 +1,31 @@
-//! Records in the run folder which layout the cluster uses, so that later commands can find it.
+//! Opens or creates the cluster of a run folder, and edits its layout.
 
 use std::path::Path;
 
 use anyhow::Context;
 use cluster_layout::{
     Layout,
-    file::unless_missing,
     hint::{LAYOUT, TOOL},
     layout::edit,
+    run_folder::{DEFAULT_LAYOUT, Record, installed},
 };
 use installer::bundle::{self, INSTALLED_LAYOUT};
-use serde::{Deserialize, Serialize};
 
 use crate::{
     launch::{BINARIES, Cluster},
     run_files,
 };
 
-/// The file in the run folder that records the cluster's layout.
-const FILE: &str = "cluster.json";
 /// The cluster's own copy of an included layout (1 to 4). It is created when a command edits the layout.
 const COPY: &str = "layout.toml";
-/// The layout to use if none is given or recorded.
-const DEFAULT_LAYOUT: &str = "4";
-
-#[derive(Serialize, Deserialize)]
-struct Remembered {
-    layout: String,
-    /// If `layout` is a copy of an included layout: the number of that layout.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    copy_of: Option<String>,
-}
-
-impl Remembered {
-    /// Returns the path of the cluster's own copy if `selector` names the layout that was copied, and otherwise
-    /// `selector`.
-    fn current(&self, selector: String) -> String {
-        if self.copy_of.as_ref() == Some(&selector) { self.layout.clone() } else { selector }
-    }
-}
-
-/// The layout of the cluster in `run_dir`, if there is one: a number or an absolute path.
-pub fn selector(run_dir: &Path) -> anyhow::Result<Option<String>> {
-    Ok(remembered(run_dir)?.map(|saved| saved.layout))
-}
-
-/// Whether `run_dir` has the cluster's own copy of an included layout.
-pub fn has_layout_copy(run_dir: &Path) -> bool {
-    matches!(remembered(run_dir), Ok(Some(Remembered { copy_of: Some(_), .. })))
-}
 
 pub fn open(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
-    let remembered = remembered(run_dir)?.with_context(|| format!("no cluster here: run {TOOL} up first"))?;
+    let remembered = Record::read(run_dir)?.with_context(|| format!("no cluster here: run {TOOL} up first"))?;
     let selector = match config {
         Some(config) => remembered.current(absolute(config)?),
         None => remembered.layout,
     };
     cluster(selector, run_dir)
-}
-
-/// Returns the path `layout` as a value for `-c`, or `None` if it does not exist. An unreadable path counts as
-/// existing, so that the later error names the permission problem.
-pub fn installed(layout: &Path) -> Option<String> {
-    layout.try_exists().unwrap_or(true).then(|| layout.to_string_lossy().into_owned())
 }
 
 /// Opens the cluster in `run_dir`, like [`open`]. If there is none, opens the cluster of the layout `config`, or else
@@ -73,7 +36,7 @@ pub fn open_or_named(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Clu
     if let Some(cluster) = given.filter(|cluster| bundle::folder(&cluster.layout).is_some()) {
         return Ok(Cluster { is_installed: true, ..cluster });
     }
-    let (Some(selector), None) = (named, remembered(run_dir)?) else { return open(config, run_dir) };
+    let (Some(selector), None) = (named, Record::read(run_dir)?) else { return open(config, run_dir) };
     let cluster = cluster(selector, run_dir)?;
     // If the run folder has no programs, no server was started from it, so something else runs the servers.
     let is_installed = cluster.selector.parse::<u64>().is_err() && !run_dir.join("bin").join(BINARIES[0]).exists();
@@ -85,7 +48,7 @@ pub fn open_or_named(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Clu
 /// # Errors
 /// If the folder has data of another layout, because replicas created with one layout cannot serve another.
 pub fn create(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
-    let remembered = remembered(run_dir)?;
+    let remembered = Record::read(run_dir)?;
     let Some(config) = config else {
         return cluster(remembered.map_or_else(|| DEFAULT_LAYOUT.into(), |saved| saved.layout), run_dir);
     };
@@ -130,7 +93,7 @@ pub fn rewrite(
         let selector = path.into_os_string().into_string();
         let selector = selector.map_err(|path| anyhow::anyhow!("{path:?}: the run folder's path must be UTF-8"))?;
         let copy_of = Some(std::mem::replace(&mut cluster.selector, selector));
-        write(&cluster.run_dir, &Remembered { layout: cluster.selector.clone(), copy_of })?;
+        write(&cluster.run_dir, &Record { layout: cluster.selector.clone(), copy_of })?;
     }
     cluster.layout = layout;
     Ok(())
@@ -138,23 +101,14 @@ pub fn rewrite(
 
 /// Records the cluster's layout in its run folder.
 pub fn remember(cluster: &Cluster) -> anyhow::Result<()> {
-    let known = remembered(&cluster.run_dir)?.filter(|saved| saved.layout == cluster.selector);
+    let known = Record::read(&cluster.run_dir)?.filter(|saved| saved.layout == cluster.selector);
     let copy_of = known.and_then(|saved| saved.copy_of);
-    write(&cluster.run_dir, &Remembered { layout: cluster.selector.clone(), copy_of })
+    write(&cluster.run_dir, &Record { layout: cluster.selector.clone(), copy_of })
 }
 
-fn write(run_dir: &Path, saved: &Remembered) -> anyhow::Result<()> {
-    let path = run_dir.join(FILE);
+fn write(run_dir: &Path, record: &Record) -> anyhow::Result<()> {
     run_files::create(run_dir)?;
-    edit::save(&path, &serde_json::to_string(saved)?).with_context(|| format!("cannot write {}", path.display()))
-}
-
-fn remembered(run_dir: &Path) -> anyhow::Result<Option<Remembered>> {
-    let path = run_dir.join(FILE);
-    let text = unless_missing(std::fs::read_to_string(&path));
-    let text = text.with_context(|| format!("cannot read {}", path.display()))?;
-    let saved = text.map(|text| serde_json::from_str(&text)).transpose();
-    saved.with_context(|| format!("{} is damaged: write {{\"layout\": \"4\"}} into it", path.display()))
+    record.write(run_dir)
 }
 
 fn cluster(selector: String, run_dir: &Path) -> anyhow::Result<Cluster> {
