@@ -19,7 +19,8 @@ use archive::{Forbidden, History, Identities, Listed, RETRY_SECONDS, Store, Unav
 use catalog_model::Revision;
 use cluster_layout::ArchiveUrl;
 use openraft::{RaftSnapshotBuilder, storage::RaftStateMachine};
-use server_kit::{failed_entry::FailedEntry, output::note, text::grouped};
+use plain_text::grouped;
+use server_kit::{failed_entry::FailedEntry, output::note};
 
 pub use self::target::Until;
 use self::{replay::Replay, shortfall::Shortfall, source::Source};

@@ -9,12 +9,12 @@ use std::{
 use anyhow::{Context, ensure};
 use archive::HistoryId;
 use openraft::{RaftSnapshotBuilder, storage::RaftStateMachine};
+use plain_text::{grouped, shown_json};
 use rocksdb::{Direction, IteratorMode};
 use server_kit::{
     examination::{Examination, LogPosition},
     failed_entry::{FailedEntry, RUNBOOK},
     output::note,
-    text::{grouped, shown_json},
 };
 
 use crate::{

@@ -18,6 +18,7 @@ use axum::http::Uri;
 use catalog_model::v2::Webhook;
 use catalog_net::Transport;
 use cluster_layout::{CatalogNode, Layout};
+use plain_text::grouped;
 use rustix::{
     fs::{FlockOperation, flock},
     io::Errno,
@@ -25,7 +26,6 @@ use rustix::{
 use server_kit::{
     output::note,
     security::{audit::Line, transport::catalog_client},
-    text::grouped,
 };
 use snapshot_file::Checked;
 use tempfile::NamedTempFile;

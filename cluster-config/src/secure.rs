@@ -98,7 +98,7 @@ pub fn directions(layout: &Layout, token: Option<&str>, catalogctl: &str) -> Str
         let authority = authority.strip_prefix(std::env::current_dir().unwrap_or_default()).unwrap_or(&authority);
         lines.push(format!(
             "    curl --cacert {} -H \"Authorization: Bearer $CATALOG_STORE_TOKEN\" https://{}/buy/1",
-            server_kit::text::shell_word(&authority.to_string_lossy()),
+            plain_text::shell_word(&authority.to_string_lossy()),
             front.address
         ));
         lines.push("the page asks for a token when it needs one".to_owned());

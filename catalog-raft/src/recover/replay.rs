@@ -14,7 +14,8 @@ use catalog_model::{
 use catalog_rules::Level;
 use futures::{StreamExt, stream};
 use openraft::{EntryPayload, entry::RaftEntry};
-use server_kit::{failed_entry::FailedEntry, output::note, text::grouped};
+use plain_text::grouped;
+use server_kit::{failed_entry::FailedEntry, output::note};
 
 use super::source::{Entries, PROGRESS_EVERY, Source, is_locked, is_unusable};
 use crate::{

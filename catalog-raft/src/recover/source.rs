@@ -9,7 +9,8 @@ use std::{
 
 use anyhow::{Context, ensure};
 use archive::{BaseName, Checksum, Hasher, HistoryId, Identities, Segment, SegmentName, Store, Unreadable};
-use server_kit::{output::note, text::grouped};
+use plain_text::grouped;
+use server_kit::output::note;
 
 use crate::{disk::codec::decode_entry, raft::Entry};
 

@@ -134,7 +134,7 @@ impl StateMachine {
             db.metrics().ended_holds.inc_by(applied.ended_holds);
             db.metrics().waiting.add(applied.waiting);
             if !applied.paused.is_empty() {
-                let items = server_kit::text::first_of(&applied.paused);
+                let items = plain_text::first_of(&applied.paused);
                 tracing::warn!("after the restore, the sales of these items are paused: {items}");
             }
             rows.extend(applied.rows);

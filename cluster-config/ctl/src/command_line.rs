@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use server_kit::text::shell_word;
+use plain_text::shell_word;
 
 /// The words of a command. Options are always added before a `--`, after which they would be taken for arguments.
 #[derive(Debug, Clone, PartialEq, Eq)]

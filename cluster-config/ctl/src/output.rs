@@ -9,12 +9,10 @@ use clap::ValueEnum;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use item_files::CsvRow;
 use jiff::{Timestamp, tz::TimeZone};
+use plain_text::{shown_json, shown_lines};
 use serde::Serialize;
 pub use server_kit::output::note;
-use server_kit::{
-    table::{Align, Columns},
-    text::{shown_json, shown_lines},
-};
+use server_kit::table::{Align, Columns};
 
 use crate::failure::Failure;
 

@@ -1,7 +1,7 @@
 //! Error responses, as a client parses them.
 
+use plain_text::shown;
 use serde_json::Value;
-use server_kit::text::shown;
 
 /// A refusal: problem details of RFC 9457.
 #[derive(Debug, Clone, PartialEq)]

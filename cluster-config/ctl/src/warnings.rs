@@ -1,8 +1,8 @@
 //! Prints the store's warnings about a write or an order, such as what it assumed before an upgrade was finished.
 
 use http_api::json::StockWarning;
+use plain_text::shown;
 use serde::Deserialize;
-use server_kit::text::shown;
 
 use crate::{http::Answer, output::warn};
 

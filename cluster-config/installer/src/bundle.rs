@@ -18,8 +18,8 @@ use cluster_layout::{
     layout::is_loopback,
 };
 use cluster_tls::{AUTHORITIES, sha256};
+use plain_text::shell_word;
 use serde::{Deserialize, Serialize};
-use server_kit::text::shell_word;
 
 use crate::environment_file;
 

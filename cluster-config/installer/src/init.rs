@@ -16,7 +16,8 @@ use cluster_layout::{
     folder::hide_from_git,
     layout::{edit, is_loopback},
 };
-use server_kit::{say, security::token_file, text::shell_word};
+use plain_text::shell_word;
+use server_kit::{say, security::token_file};
 use toml::Value;
 
 use crate::{

@@ -18,8 +18,9 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
+use plain_text::shell_word;
 use serde::de::DeserializeOwned;
-use server_kit::{say, text::shell_word};
+use server_kit::say;
 
 pub use self::{failure::Failure, shared::Sharing};
 use crate::{

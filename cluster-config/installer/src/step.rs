@@ -19,8 +19,9 @@ use std::{
 
 use anyhow::{Context, ensure};
 use cluster_layout::Layout;
+use plain_text::shown_json;
 use serde_json::{Value, json};
-use server_kit::{say, security::token_file, text::shown_json};
+use server_kit::{say, security::token_file};
 
 use self::messages::{Export, RESPONSE, Request, Step};
 use crate::{

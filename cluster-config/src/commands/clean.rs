@@ -15,7 +15,8 @@ use cluster_layout::{
     hint::TOOL,
 };
 use installer::rescue::new_aside_name;
-use server_kit::{say, text::shell_word};
+use plain_text::shell_word;
+use server_kit::say;
 
 use super::down::running_in;
 

@@ -8,7 +8,8 @@ use cluster_layout::{
     layout::{edit, is_loopback},
 };
 use installer::bundle;
-use server_kit::{say, text::shell_word};
+use plain_text::shell_word;
+use server_kit::say;
 
 pub fn add(selector: &str, hosts: &[String]) -> anyhow::Result<()> {
     let mut layout = Layout::load(selector)?;

@@ -4,8 +4,9 @@ use catalog_model::protocol::DIFFERS;
 use cluster_config::launch::{Cluster, State, supervised_in};
 use cluster_layout::hint::TOOL;
 use http_api::symptoms::{diagnose, is_unready};
+use plain_text::shown_json;
 use serde::Serialize;
-use server_kit::{failed_entry::blocked_line, say, table::table, text::shown_json};
+use server_kit::{failed_entry::blocked_line, say, table::table};
 use tool_kit::{
     agreement::{self, ReplicaState},
     outage::{

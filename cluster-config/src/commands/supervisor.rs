@@ -18,9 +18,10 @@ use cluster_config::{
     launch::{Cluster, Process, lock_within, supervised_in},
 };
 use cluster_layout::LogFormat;
+use plain_text::shown;
 use rustix::fs::{FlockOperation, flock};
 use serde_json::{Value, json};
-use server_kit::{output::note, text::shown};
+use server_kit::output::note;
 
 use super::serving::{last_lines, read_end};
 

@@ -10,10 +10,11 @@ use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context, ensure};
 use futures::{StreamExt, TryStreamExt, stream};
+use plain_text::grouped;
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::json;
-use server_kit::{say, table::table, text::grouped};
+use server_kit::{say, table::table};
 use tokio::time::sleep;
 
 use self::{

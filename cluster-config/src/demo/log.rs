@@ -3,7 +3,8 @@
 use std::{fs::File, io::Write, path::Path};
 
 use anyhow::Context;
-use server_kit::{say, text::shown_lines};
+use plain_text::shown_lines;
+use server_kit::say;
 
 pub struct DemoLog {
     file: File,

@@ -3,7 +3,8 @@
 
 use clap::{Command, Error, Parser};
 
-use crate::{output::note, text::shown, version};
+use crate::{output::note, version};
+use plain_text::shown;
 
 /// The prefix of the environment variables that can be set instead of command-line options.
 const VARIABLES: &str = "CATALOG_STORE_";

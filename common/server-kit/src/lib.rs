@@ -20,5 +20,4 @@ mod resources;
 pub mod security;
 pub mod server;
 pub mod table;
-pub mod text;
 pub mod version;

@@ -9,7 +9,7 @@ use std::{
 
 use anyhow::anyhow;
 
-use crate::text::shown_lines;
+use plain_text::shown_lines;
 
 /// The first error in writing to standard output. A closed pipe does not count.
 static FAILED: OnceLock<String> = OnceLock::new();

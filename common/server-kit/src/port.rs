@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use crate::text::shown;
+use plain_text::shown;
 
 /// How long to wait for an occupied port that has no listener. The kernel keeps a closed connection's port for a
 /// minute.

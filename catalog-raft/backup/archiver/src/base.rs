@@ -16,7 +16,7 @@ use catalog_net::{
     client::{BackupPart, BackupStream, ReplicaAddress},
 };
 use http_api::peer_refusals::is_busy_with_backup;
-use server_kit::text::grouped;
+use plain_text::grouped;
 use tokio::{
     sync::{mpsc, oneshot},
     time::{Instant, sleep, timeout},

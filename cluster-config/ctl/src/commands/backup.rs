@@ -19,8 +19,8 @@ use std::{
 use catalog_model::{Revision, protocol::LEADER};
 use catalog_net::client::{CatalogClient, ReplicaAddress};
 use futures::future::OptionFuture;
+use plain_text::grouped;
 use serde::Serialize;
-use server_kit::text::grouped;
 use snapshot_file::{Contents, Reconciliation};
 use tokio::time::{Instant, sleep};
 

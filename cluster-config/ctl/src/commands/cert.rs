@@ -8,8 +8,9 @@ use catalog_net::Transport;
 use cluster_authority::{Authority, Exchange, Host};
 use cluster_layout::Layout;
 use installer::bundle;
+use plain_text::shell_word;
 use serde_json::json;
-use server_kit::{security::inspect, text::shell_word};
+use server_kit::security::inspect;
 use tokio::time::{Instant, sleep};
 
 use crate::{

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use futures::{StreamExt, stream};
 use http_api::json::{Item, ItemChange};
+use plain_text::first_of;
 use reqwest::Method;
 use serde::Serialize;
-use server_kit::text::first_of;
 
 use super::{
     Tools,

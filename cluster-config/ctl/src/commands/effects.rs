@@ -68,7 +68,7 @@ pub fn tell_of_kits(change: &ItemChange, items: &[Item]) {
     if change.requires_shipping.is_some() && !kits.is_empty() {
         warn(format_args!(
             "--requires-shipping has no effect on kits: {}; set it for their parts",
-            server_kit::text::first_of(&kits)
+            plain_text::first_of(&kits)
         ));
     }
 }

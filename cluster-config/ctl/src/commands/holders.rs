@@ -1,7 +1,7 @@
 //! `holds --summary` and `release --by`.
 
 use http_api::json::{HoldRelease, HoldSummary, Holder, HoldsReleased};
-use server_kit::text::{shell_word, shown};
+use plain_text::{shell_word, shown};
 
 use super::{Tools, body};
 use crate::{

@@ -3,8 +3,9 @@
 use http_api::json::{Hold, HoldChange, HoldPage, HoldPurchase, HoldState, NewHold};
 use item_files::CsvRow;
 use jiff::tz::TimeZone;
+use plain_text::shown;
 use reqwest::Method;
-use server_kit::{table::Align, text::shown};
+use server_kit::table::Align;
 
 use super::{
     Tools, baskets, body,

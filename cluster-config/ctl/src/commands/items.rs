@@ -4,11 +4,9 @@ use std::time::Duration;
 
 use http_api::json::{Item, ItemChange, ItemPage, KitPart, LocationStock, NewItem};
 use item_files::{Access, ITEM_FIELDS, ItemField};
+use plain_text::shown;
 use reqwest::Method;
-use server_kit::{
-    table::{Align, Columns},
-    text::shown,
-};
+use server_kit::table::{Align, Columns};
 use tokio::time::timeout;
 
 use super::{

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use http_api::json::{Order, OrderLine, OrderPage, ReportedLine, UnitsToShip};
 use item_files::CsvRow;
-use server_kit::{table::Align, text::shown};
+use plain_text::shown;
+use server_kit::table::Align;
 
 use super::{
     Tools, baskets,

@@ -2,11 +2,9 @@
 
 use http_api::json::{BasketLine, NewLine, NewOrder, Order, OrderLine, OrderState, Shipment, UnitsToShip};
 use item_files::CsvRow;
+use plain_text::shown;
 use reqwest::Method;
-use server_kit::{
-    table::{Align, Columns},
-    text::shown,
-};
+use server_kit::table::{Align, Columns};
 
 use super::{
     Tools, baskets,

@@ -6,7 +6,7 @@ use std::{
     path::Path,
 };
 
-use server_kit::text::grouped;
+use plain_text::grouped;
 use snapshot_file::{Contents, Reconciliation};
 
 use crate::{

@@ -2,7 +2,7 @@
 //! from another sale, and lines that are kept from earlier versions of the order.
 
 use http_api::json::{Order, OrderState, ReportedLine};
-use server_kit::text::shown;
+use plain_text::shown;
 
 use super::{Tools, lookup::Prices};
 use crate::failure::Failure;

@@ -5,7 +5,7 @@ use std::{collections::HashSet, io::Read};
 use futures::{StreamExt, stream};
 use http_api::json::Item;
 use item_files::{Options, Outline, RawSheet, Sheet, find_items};
-use server_kit::text::shown;
+use plain_text::shown;
 
 use super::{
     Tools,

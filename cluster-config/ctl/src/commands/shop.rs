@@ -1,8 +1,8 @@
 //! `shop` and `currency`.
 
 use http_api::json::{ItemPage, OrderPage, Shop, ShopChange};
+use plain_text::shown;
 use reqwest::Method;
-use server_kit::text::shown;
 
 use super::{
     Tools,

@@ -17,7 +17,8 @@ use std::{
 };
 
 use anyhow::{Context, bail};
-use server_kit::{say, text::shell_word};
+use plain_text::shell_word;
+use server_kit::say;
 
 use super::plan::Plan;
 use crate::{

@@ -10,12 +10,12 @@ mod tests;
 
 use anyhow::{Context, bail, ensure};
 use cluster_layout::hint::{FORCE, TOOL, UPGRADE};
+use plain_text::grouped;
 use serde::{Deserialize, Serialize};
 use server_kit::{
     examination::Examination,
     failed_entry::{FailedEntry, RUNBOOK},
     say,
-    text::grouped,
 };
 
 /// One replica's data folder, with the result of examining it.

@@ -5,7 +5,7 @@
 
 use std::process::{Command, Stdio};
 
-use server_kit::text::shell_word;
+use plain_text::shell_word;
 
 /// The maximum number of jump hosts to follow. It stops the recursion if jump hosts refer to each other.
 const MAX_JUMPS: usize = 6;

@@ -20,7 +20,7 @@ use serde_json::Value;
 pub(crate) use self::change::collect;
 pub use self::change::{describe, note_answer, note_batch, note_batch_answers, note_change};
 use self::file::AuditFile;
-use crate::text::shown_json;
+use plain_text::shown_json;
 
 /// The maximum number of characters of client-supplied text in a field of an audit line.
 const MAX_QUOTED: usize = 300;

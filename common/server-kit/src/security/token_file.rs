@@ -24,7 +24,7 @@ pub use self::{
     merge::merge,
     removals::{Removals, removals_of},
 };
-use crate::text::shown;
+use plain_text::shown;
 
 pub use catalog_model::owners::OLD;
 

@@ -16,7 +16,7 @@ use tracing_subscriber::{
 };
 
 use super::spans::SpanFields;
-use crate::text::{shown, shown_lines};
+use plain_text::{shown, shown_lines};
 
 /// Formats a log entry: the time in UTC (RFC 3339, with milliseconds), the level, the thread, the message, and the
 /// fields as `name=value`. Each line of a field called `lines` becomes a separate entry with the same prefix.

@@ -12,7 +12,7 @@ use tracing::{
 use tracing_subscriber::fmt::format::Writer;
 
 use super::spans::SpanFields;
-use crate::text::shown_json;
+use plain_text::shown_json;
 
 #[derive(Serialize)]
 struct Record<'a> {

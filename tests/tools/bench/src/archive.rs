@@ -16,7 +16,7 @@ use ::tests::{
 };
 use anyhow::{Context, ensure};
 use cluster_config::launch::ARCHIVER;
-use server_kit::text::grouped;
+use plain_text::grouped;
 use tokio::time::sleep;
 
 use crate::{

@@ -8,7 +8,7 @@ use std::{
 
 use ::tests::Options;
 use anyhow::ensure;
-use server_kit::text::grouped;
+use plain_text::grouped;
 
 use crate::{
     figure::{Bound, Figure},

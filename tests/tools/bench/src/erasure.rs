@@ -10,7 +10,7 @@ use catalog_model::{
     v2::{Action, Command, Data, ErasurePreviewQuery, ErasureRun, Purchase, ReadScope, ShopPatch},
 };
 use catalog_net::client::CatalogClient;
-use server_kit::text::grouped;
+use plain_text::grouped;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::{

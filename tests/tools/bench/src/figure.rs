@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use ::tests::load::stats::Stats;
+use plain_text::grouped;
 use serde::{Deserialize, Serialize};
-use server_kit::text::grouped;
 
 use crate::ratio::Ratios;
 

@@ -9,8 +9,8 @@ use ::tests::{Options, load::connection::Connection};
 use anyhow::{bail, ensure};
 use catalog_model::MAX_IMPORT;
 use futures::future::try_join_all;
+use plain_text::grouped;
 use serde_json::{Value, json};
-use server_kit::text::grouped;
 
 use crate::{
     drive::{Driver, RequestSpec},

@@ -11,7 +11,7 @@ use ::tests::{
     try_eventually,
 };
 use anyhow::ensure;
-use server_kit::text::grouped;
+use plain_text::grouped;
 
 use crate::{
     drive::{Driver, RequestSpec, run_loadgen},

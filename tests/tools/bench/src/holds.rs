@@ -3,8 +3,8 @@
 use ::tests::{Client, Options, Request};
 use anyhow::ensure;
 use futures::{StreamExt, TryStreamExt, stream};
+use plain_text::grouped;
 use serde_json::json;
-use server_kit::text::grouped;
 
 use crate::{
     figure::Figure, growth::FEW_ITEMS, profiles::bytes_after_restart, report::Report, settings::Settings, store::Store,

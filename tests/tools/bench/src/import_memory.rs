@@ -5,7 +5,7 @@ use std::{fs, time::Duration};
 use ::tests::Options;
 use anyhow::{Context, ensure};
 use catalog_model::MAX_IMPORT;
-use server_kit::text::grouped;
+use plain_text::grouped;
 use tokio::time::sleep;
 
 use crate::{

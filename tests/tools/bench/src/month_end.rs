@@ -1,7 +1,7 @@
 //! How long the stock of a past day takes behind a large ledger, and what the report does to sales.
 
 use anyhow::ensure;
-use server_kit::text::grouped;
+use plain_text::grouped;
 use tokio::time::Instant;
 
 use crate::{

@@ -5,8 +5,8 @@ use std::{ops::RangeInclusive, time::Duration};
 use ::tests::{Client, Options, Request, try_eventually};
 use anyhow::ensure;
 use catalog_model::{MAX_IMPORT, v2::MAX_ATTRIBUTE_BYTES};
+use plain_text::grouped;
 use serde_json::{Value, json};
-use server_kit::text::grouped;
 
 use crate::{
     drive::{Driver, RequestSpec},

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use server_kit::text::grouped;
+use plain_text::grouped;
 
 use crate::{
     figure::Bound,

@@ -11,8 +11,8 @@ use std::{
 
 use ::tests::{Options, Request};
 use anyhow::{Context, ensure};
+use plain_text::grouped;
 use serde_json::json;
-use server_kit::text::grouped;
 use tokio::time::{sleep, sleep_until};
 
 use self::picture::{Lane, Response, Role, Timeline};

@@ -3,8 +3,8 @@
 use ::tests::{Options, Request};
 use anyhow::ensure;
 use catalog_model::v2::MAX_COUNT_ROWS;
+use plain_text::grouped;
 use serde_json::{Value, json};
-use server_kit::text::grouped;
 
 use crate::{
     figure::{Bound, Figure},

@@ -15,7 +15,7 @@ use ::tests::{
     },
 };
 use anyhow::{Context, ensure};
-use server_kit::text::grouped;
+use plain_text::grouped;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpSocket, TcpStream},

@@ -4,8 +4,9 @@
 use archive::{History, format_time};
 use archiver::timeline;
 use catalog_model::Revision;
+use plain_text::grouped;
 use serde::Serialize;
-use server_kit::{table::table, text::grouped};
+use server_kit::table::table;
 
 use super::survey::{Subject, Survey};
 use crate::{

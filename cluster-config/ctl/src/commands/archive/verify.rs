@@ -14,8 +14,8 @@ use anyhow::{Context, anyhow, ensure};
 use archive::{Forbidden, History, Identities, Keys, Listed, Unavailable};
 use archiver::{contents::Contents, own_clock_ms};
 use catalog_model::Revision;
+use plain_text::grouped;
 use serde::Serialize;
-use server_kit::text::grouped;
 use snapshot_file::Reconciliation;
 use tokio::process::Command;
 

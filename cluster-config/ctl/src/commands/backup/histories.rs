@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use server_kit::text::grouped;
+use plain_text::grouped;
 use snapshot_file::Contents;
 
 use crate::output::note;

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use catalog_model::{MAX_NUMBER, v2::MAIN};
 use http_api::json::{BasketLine, Order};
+use plain_text::shown;
 use reqwest::Method;
 use serde_json::{Value, json};
-use server_kit::text::shown;
 
 use super::{Draft, Stop, Subject};
 use crate::{

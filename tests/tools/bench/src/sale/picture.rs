@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use server_kit::text::grouped;
+use plain_text::grouped;
 
 use crate::chart;
 

@@ -53,9 +53,10 @@ pub fn grouped(number: u64) -> String {
 }
 
 /// Whether `c` could control a terminal. Control characters move the cursor, set colours and issue commands.
-/// Bidirectional overrides and isolates reorder the text after them. Plain direction marks count as ordinary text.
+/// Unicode's separators break lines, and bidirectional overrides and isolates reorder the text after them. Plain
+/// direction marks count as ordinary text.
 fn is_active(c: char) -> bool {
-    c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    c.is_control() || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 fn written_out(text: &str, instead: impl Fn(char) -> Option<String>) -> Cow<'_, str> {
@@ -85,7 +86,7 @@ mod tests {
         for (text, shown_as) in [
             ("Günter's 20 °C – 日本 \u{200f}א", "Günter's 20 °C – 日本 \u{200f}א"),
             ("\u{1b}[2J\u{7f}\r\t", "\\u{1b}[2J\\u{7f}\\r\\t"),
-            ("a\u{9b}31mb\u{85}", "a\\u{9b}31mb\\u{85}"),
+            ("a\u{9b}31mb\u{85}\u{2028}", "a\\u{9b}31mb\\u{85}\\u{2028}"),
             ("a\u{202e}txt.exe\u{2066}b\u{2069}", "a\\u{202e}txt.exe\\u{2066}b\\u{2069}"),
         ] {
             assert_eq!(shown(text), shown_as);
