@@ -24,12 +24,8 @@ pub fn shown_json(text: &str) -> Cow<'_, str> {
 
 /// Quotes a word for a shell, if necessary.
 pub fn shell_word(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=,@%+".contains(c);
-    if !word.is_empty() && word.chars().all(plain) {
-        word.to_owned()
-    } else {
-        format!("'{}'", word.replace('\'', r"'\''"))
-    }
+    let quoted = shlex::Quoter::new().allow_nul(true).quote(word);
+    quoted.expect("shlex refuses only NUL").into_owned()
 }
 
 /// Formats `numbers` for a message, such as `1, 4, 9`. A long list is cut off with a count of the rest.
@@ -95,6 +91,16 @@ mod tests {
         }
         assert_eq!(shown("one\ntwo"), "one\\ntwo");
         assert_eq!(shown_lines("one\ntwo"), "one\ntwo");
+    }
+
+    #[test]
+    fn a_shell_reads_a_quoted_word_as_it_was() {
+        for word in ["", "plain", "a b", "it's", "\"$(id)\" `id` \\", "~", "a=b,c", "*", "!x ^y", "one\ntwo", "Günter"]
+        {
+            let script = format!("printf '[%s]' {}", shell_word(word));
+            let output = std::process::Command::new("sh").args(["-c", &script]).output().expect("a shell");
+            assert_eq!(String::from_utf8_lossy(&output.stdout), format!("[{word}]"));
+        }
     }
 
     #[test]
