@@ -8,7 +8,7 @@ use rustix::process::{Pid, Signal, kill_process};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Process {
     pid: Pid,
-    /// Start time in clock ticks after boot: field 22 of `/proc/<pid>/stat`.
+    /// Start time in clock ticks after boot.
     started: u64,
 }
 
@@ -30,7 +30,8 @@ impl Process {
     /// Finds a running process whose command line ends with `words`. An interpreter may precede them.
     pub fn of_command(words: &[OsString]) -> Option<Self> {
         let wanted = Vec::from_iter(words.iter().flat_map(|word| word.as_bytes().iter().copied().chain([0])));
-        let ids = std::fs::read_dir("/proc").ok()?.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
+        let ids = procfs::process::all_processes().ok()?.flatten().map(|process| process.pid.unsigned_abs());
+        // procfs would drop empty arguments, and refuse paths that are not UTF-8.
         let is_it = |id: &u32| {
             let line = std::fs::read(format!("/proc/{id}/cmdline")).unwrap_or_default();
             line.strip_suffix(wanted.as_slice()).is_some_and(|before| before.last().is_none_or(|byte| *byte == 0))
@@ -82,30 +83,22 @@ impl fmt::Display for Process {
     }
 }
 
-/// Start time and state letter from `/proc/<pid>/stat`.
+/// The start time and the state letter of a process.
 fn stat(pid: Pid) -> Option<(u64, char)> {
-    parse_stat(&std::fs::read_to_string(format!("/proc/{}/stat", pid.as_raw_nonzero())).ok()?)
+    let stat = procfs::process::Process::new(pid.as_raw_nonzero().get()).ok()?.stat().ok()?;
+    Some((stat.starttime, state_of_process(stat.state, stat.num_threads)))
 }
 
-fn parse_stat(text: &str) -> Option<(u64, char)> {
-    // The second field is the program's name in parentheses. The name may contain spaces and parentheses itself.
-    let (_, rest) = text.rsplit_once(')')?;
-    let mut fields = rest.split_ascii_whitespace();
-    let state = fields.next()?.chars().next()?;
-    // `state` is field 3, the number of threads field 20, and the start time field 22.
-    let threads: u32 = fields.nth(16)?.parse().ok()?;
-    let started = fields.nth(1)?.parse().ok()?;
-    // The state letter describes only the main thread. Count a zombie with other threads as running: ports and locks
-    // are held until the last thread exits, which can take a while for a low-priority thread.
-    Some((started, if state == 'Z' && threads > 1 { 'R' } else { state }))
+/// The kernel's state letter describes only the main thread. A zombie with other threads counts as running: ports and
+/// locks are held until the last thread exits, which can take a while for a low-priority thread.
+fn state_of_process(main_thread: char, threads: i64) -> char {
+    if main_thread == 'Z' && threads > 1 { 'R' } else { main_thread }
 }
 
 #[cfg(test)]
 mod tests {
     #[test]
     fn a_process_runs_until_its_last_thread_has_ended() {
-        let zombie =
-            |threads| super::parse_stat(&format!("7 (a) b) Z 1 7 7 0 -1 4 0 0 0 0 5 6 0 0 20 0 {threads} 0 99 0 0"));
-        assert_eq!([zombie(2), zombie(1)], [Some((99, 'R')), Some((99, 'Z'))]);
+        assert_eq!([2, 1].map(|threads| super::state_of_process('Z', threads)), ['R', 'Z']);
     }
 }

@@ -1,27 +1,22 @@
 //! Reads the kernel's socket tables to find what occupies a local TCP port: a listening program, or the local end of a
 //! connection.
 
-use std::{
-    fmt,
-    fs::{read_dir, read_link, read_to_string},
-    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
-    time::Duration,
-};
+use std::{fmt, fs::canonicalize, net::SocketAddr, time::Duration};
 
 use plain_text::shown;
+use procfs::{
+    net::TcpState,
+    process::{FDTarget, Process, all_processes},
+};
 
 /// How long to wait for an occupied port that has no listener. The kernel keeps a closed connection's port for a
 /// minute.
 const CLOSING_TIMEOUT: Duration = Duration::from_secs(65);
 
-/// A TCP socket state, as numbered in `/proc/net/tcp`.
-const ESTABLISHED: u8 = 0x01;
-const LISTENS: u8 = 0x0a;
-const CLOSE_WAIT: u8 = 0x08;
-
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub struct Holder {
-    state: u8,
+    /// `None` if the kernel's tables have no such socket.
+    state: Option<TcpState>,
     /// The socket's inode; 0 once no process has the socket open.
     inode: u64,
 }
@@ -30,11 +25,12 @@ impl Holder {
     /// Finds the socket that prevents listening at `at`, preferring a listener. The kernel's tables omit sockets that
     /// are bound but neither listening nor connected.
     pub fn of(at: SocketAddr) -> Self {
-        let tables = ["/proc/thread-self/net/tcp", "/proc/thread-self/net/tcp6"]
-            .map(|path| read_to_string(path).unwrap_or_default());
-        let sockets = tables.iter().flat_map(|table| table.lines().skip(1)).filter_map(socket);
-        let there = sockets.filter(|(local, _)| local.port() == at.port() && overlap(local.ip(), at.ip()));
-        there.map(|(_, holder)| holder).max_by_key(|holder| (holder.listens(), holder.is_open())).unwrap_or_default()
+        // A thread may be in another network namespace than its process.
+        let thread = canonicalize("/proc/thread-self").ok().and_then(|folder| Process::new_with_root(folder).ok());
+        let sockets = thread.iter().flat_map(|thread| [thread.tcp(), thread.tcp6()]).flatten().flatten();
+        let there = sockets.filter(|socket| overlap(socket.local_address, at));
+        let holders = there.map(|socket| Self { state: Some(socket.state), inode: socket.inode });
+        holders.max_by_key(|holder| (holder.listens(), holder.is_open())).unwrap_or_default()
     }
 
     /// Whether to give up on the port after waiting `so_long`: true if a program listens there, or after the timeout.
@@ -43,12 +39,12 @@ impl Holder {
     }
 
     fn listens(&self) -> bool {
-        self.state == LISTENS
+        self.state == Some(TcpState::Listen)
     }
 
     /// Whether the port stays occupied until a program closes its socket.
     fn is_open(&self) -> bool {
-        matches!(self.state, ESTABLISHED | LISTENS | CLOSE_WAIT)
+        matches!(self.state, Some(TcpState::Established | TcpState::Listen | TcpState::CloseWait))
     }
 
     /// The name and pid of the process that owns the socket, if this process has permission to see them.
@@ -56,15 +52,11 @@ impl Holder {
         if self.inode == 0 {
             return None;
         }
-        let socket = format!("socket:[{}]", self.inode);
-        let has_it = |id: &u32| {
-            let files = read_dir(format!("/proc/{id}/fd")).into_iter().flatten().flatten();
-            files.filter_map(|file| read_link(file.path()).ok()).any(|file| file.as_os_str() == socket.as_str())
+        let has_it = |process: &Process| {
+            process.fd().into_iter().flatten().flatten().any(|file| file.target == FDTarget::Socket(self.inode))
         };
-        let mut ids = read_dir("/proc").ok()?.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
-        let id = ids.find(has_it)?;
-        let name = read_to_string(format!("/proc/{id}/comm")).ok()?;
-        Some(format!("{}, pid {id}", shown(name.trim_end())))
+        let process = all_processes().ok()?.flatten().find(has_it)?;
+        Some(format!("{}, pid {}", shown(&process.stat().ok()?.comm), process.pid))
     }
 }
 
@@ -72,32 +64,17 @@ impl fmt::Display for Holder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let program = self.program().map(|program| format!(" ({program})")).unwrap_or_default();
         match self.state {
-            0 | LISTENS => write!(f, "another program{program}"),
+            None | Some(TcpState::Listen) => write!(f, "another program{program}"),
             _ if self.is_open() => write!(f, "another program{program} for the near end of a connection"),
             _ => write!(f, "a connection that is closing"),
         }
     }
 }
 
-/// Parses a line of `/proc/net/tcp` or `tcp6` into the socket's local address, state and inode.
-fn socket(line: &str) -> Option<(SocketAddr, Holder)> {
-    let mut fields = line.split_ascii_whitespace();
-    let (ip, port) = fields.nth(1)?.split_once(':')?;
-    let state = u8::from_str_radix(fields.nth(1)?, 16).ok()?;
-    let inode = fields.nth(5)?.parse().ok()?;
-    // The address consists of 4-byte words in network order, each printed as a native-endian hexadecimal number.
-    let word = |at: usize| Some(u32::from_str_radix(ip.get(at * 8..at * 8 + 8)?, 16).ok()?.to_ne_bytes());
-    let ip = match ip.len() {
-        8 => IpAddr::from(word(0)?),
-        _ => IpAddr::from(<[u8; 16]>::try_from([word(0)?, word(1)?, word(2)?, word(3)?].concat()).ok()?).to_canonical(),
-    };
-    Some((SocketAddr::new(ip, u16::from_str_radix(port, 16).ok()?), Holder { state, inode }))
-}
-
-/// Whether a port that is bound at address `a` conflicts with the same port at address `b`.
-fn overlap(a: IpAddr, b: IpAddr) -> bool {
-    let all = [IpAddr::V4(Ipv4Addr::UNSPECIFIED), IpAddr::V6(Ipv6Addr::UNSPECIFIED)];
-    a == b.to_canonical() || all.contains(&a) || all.contains(&b)
+/// Whether a socket that is bound at `a` conflicts with one at `b`.
+fn overlap(a: SocketAddr, b: SocketAddr) -> bool {
+    let [a_ip, b_ip] = [a, b].map(|address| address.ip().to_canonical());
+    a.port() == b.port() && (a_ip == b_ip || a_ip.is_unspecified() || b_ip.is_unspecified())
 }
 
 #[cfg(test)]
@@ -140,11 +117,16 @@ mod tests {
     }
 
     #[test]
-    fn all_addresses_are_read_as_the_kernel_writes_them() {
-        let line = "   0: 0100007F:C351 00000000:0000 0A 00000000:00000000 00:00000000 00000000  1000        0 4711 1 0000 100";
-        let (at, holder) = socket(line).expect("a socket");
-        assert!(at.port() == 50001 && holder == Holder { state: LISTENS, inode: 4711 }, "{at} {holder:?}");
-        assert!(overlap("0.0.0.0".parse().expect("an address"), at.ip()) && !overlap([10, 0, 0, 1].into(), at.ip()));
-        assert_eq!(socket("  sl  local_address rem_address   st"), None);
+    fn a_listener_at_all_addresses_holds_the_port_of_each() {
+        for (bound, is_in_the_way) in [
+            ("0.0.0.0:80", true),
+            ("[::]:80", true),
+            ("[::ffff:127.0.0.1]:80", true),
+            ("10.0.0.1:80", false),
+            ("0.0.0.0:81", false),
+        ] {
+            let wanted = SocketAddr::from(([127, 0, 0, 1], 80));
+            assert_eq!(overlap(bound.parse().expect("an address"), wanted), is_in_the_way, "{bound}");
+        }
     }
 }

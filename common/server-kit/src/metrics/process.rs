@@ -1,12 +1,12 @@
 //! The standard `process_*` metrics. Only `/proc/self` is read, because the systemd units hide the rest of `/proc`.
 
 use std::{
-    fs,
     sync::OnceLock,
     time::{Duration, SystemTime},
 };
 
 use catalog_net::shortage;
+use procfs::process::Process;
 use prometheus_client::metrics::counter::ConstCounter;
 use rustix::{
     param::{clock_ticks_per_second, page_size},
@@ -21,13 +21,13 @@ use crate::memory::Usage;
 static STARTED: OnceLock<Duration> = OnceLock::new();
 
 pub(crate) fn write(page: &mut Exposition<'_>) {
-    let stat = fs::read_to_string("/proc/self/stat").unwrap_or_default();
-    // Fields are numbered as in proc(5). Field 2 is the program's name, which may contain spaces and parentheses.
-    let field = |number: usize| stat.rsplit_once(')')?.1.split_whitespace().nth(number - 3)?.parse::<u64>().ok();
+    let process = Process::myself().ok();
+    let stat = process.as_ref().and_then(|process| process.stat().ok());
+    let stat = stat.as_ref();
     let cpu = ConstCounter::new(clock(ClockId::ProcessCPUTime).as_secs_f64());
     page.single("process_cpu_seconds_total", "User and system CPU time.", Some(cpu));
-    let open = fs::read_dir("/proc/self/fd").ok().map(|files| files.count() as u64);
-    let resident = field(24).map(|pages| pages * page_size() as u64);
+    let open = process.and_then(|process| process.fd_count().ok()).map(|count| count as u64);
+    let resident = stat.map(|stat| stat.rss * page_size() as u64);
     let usage = Usage::now();
     let help = "The memory limit of the cgroup that is closest to its limit. It is infinite if there is none.";
     page.number("process_memory_limit_bytes", help, usage.map_or(f64::INFINITY, |usage| usage.limit as f64));
@@ -35,20 +35,20 @@ pub(crate) fn write(page: &mut Exposition<'_>) {
     for (name, help, value) in [
         ("process_memory_used_bytes", "Memory that counts against the cgroup's limit, without the page cache.", used),
         ("process_resident_memory_bytes", "Resident memory.", resident),
-        ("process_virtual_memory_bytes", "Virtual memory.", field(23)),
+        ("process_virtual_memory_bytes", "Virtual memory.", stat.map(|stat| stat.vsize)),
         ("process_open_fds", "Open file descriptors.", open),
         ("process_max_fds", "The limit of open file descriptors.", getrlimit(Resource::Nofile).current),
-        ("process_threads", "Threads.", field(20)),
+        ("process_threads", "Threads.", stat.map(|stat| stat.num_threads as u64)),
     ] {
         page.single(name, help, value.map(gauge));
     }
     let help = "Whether the server has run out of file descriptors, threads or ephemeral ports.";
     let exhausted = shortage::Resource::ALL.map(|resource| (resource.label(), resource.is_exhausted().into()));
     page.gauges("process_exhausted", help, "resource", exhausted);
-    let started = field(22).map(|ticks| {
+    let started = stat.map(|stat| {
         *STARTED.get_or_init(|| {
             let boot = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(clock(ClockId::Boottime));
-            boot + Duration::from_millis(ticks * 1000 / clock_ticks_per_second())
+            boot + Duration::from_millis(stat.starttime * 1000 / clock_ticks_per_second())
         })
     });
     page.seconds("process_start_time_seconds", "When the process started, in Unix time.", started);
