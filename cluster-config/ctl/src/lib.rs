@@ -18,6 +18,5 @@ mod privacy;
 pub mod problem;
 mod prompt;
 mod signals;
-pub mod sse;
 pub mod stock;
 mod warnings;

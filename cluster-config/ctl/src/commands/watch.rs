@@ -1,24 +1,23 @@
 //! `watch`: prints each change of an item once and in order, and reconnects if a front end stops or becomes
 //! unreachable.
 
-use std::time::Duration;
+use std::{cell::Cell, io, pin::pin, time::Duration};
 
 use futures::StreamExt;
 use http_api::json::{Change, ItemWithdrawn, WatchChange, WithdrawnTag};
 use serde::Serialize;
 use server_kit::table::{Align, Columns};
+use sse_stream::{Sse, SseByteStream};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Tools, lookup::Prices};
-use crate::{
-    failure::Failure,
-    output::note,
-    problem::Problem,
-    sse::{self, Parser},
-};
+use crate::{failure::Failure, output::note, problem::Problem};
 
 /// A stream that is silent for this long counts as broken, because front ends send something every second.
 const SILENCE: Duration = Duration::from_secs(5);
+/// The longest accepted event. It exceeds that for a batch of a thousand items with long titles.
+const MAX_EVENT_BYTES: usize = 64 << 20;
+const ENDED: &str = "has ended the stream";
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// Why a stream has ended.
@@ -115,36 +114,40 @@ impl Watching<'_> {
                 None => End::Cut(format!("{front} answered {status}")),
             };
         }
-        let mut stream = answer.bytes_stream();
-        let mut parser = Parser::default();
-        loop {
-            let bytes = match timeout(SILENCE, stream.next()).await {
-                Ok(Some(Ok(bytes))) => bytes,
-                Ok(Some(Err(_)) | None) => return End::Cut(format!("{front} has ended the stream")),
-                Err(_) => return End::Cut(format!("{front} timed out")),
+        // The parser has no limits of its own, and reports no comments, so the bytes are counted on their way to it.
+        let unparsed = Cell::new(0);
+        let last_received = Cell::new(self.last_received);
+        let chunks = tokio_stream::StreamExt::timeout(answer.bytes_stream(), SILENCE).map(|chunk| {
+            let bytes = chunk.map_err(|_| io::Error::other("timed out"))?.map_err(|_| io::Error::other(ENDED))?;
+            last_received.set(Instant::now());
+            unparsed.update(|count| count + bytes.len());
+            let is_too_long = unparsed.get() > MAX_EVENT_BYTES;
+            if is_too_long { Err(io::Error::other("sent an event that is too long")) } else { Ok(bytes) }
+        });
+        let mut events = pin!(SseByteStream::new(chunks));
+        let end = loop {
+            let event = match events.next().await {
+                Some(Ok(event)) => event,
+                Some(Err(sse_stream::Error::Body(why))) => break End::Cut(format!("{front} {why}")),
+                Some(Err(_)) => break End::Cut(format!("{front} sent a line that is not UTF-8")),
+                None => break End::Cut(format!("{front} {ENDED}")),
             };
-            self.last_received = Instant::now();
-            let events = match parser.feed(&bytes) {
-                Ok(events) => events,
-                Err(why) => return End::Cut(format!("{front} sent {why}")),
-            };
-            for event in events {
-                match self.take(&event).await {
-                    Ok(None) => {}
-                    Ok(Some(end)) => return end,
-                    Err(failure) => return End::Failed(failure),
-                }
+            unparsed.set(0);
+            if let Some(end) = self.take(event).await.unwrap_or_else(|failure| Some(End::Failed(failure))) {
+                break end;
             }
-        }
+        };
+        self.last_received = last_received.get();
+        end
     }
 
-    async fn take(&mut self, event: &sse::Event) -> Result<Option<End>, Failure> {
-        if event.kind == "compacted" {
+    async fn take(&mut self, Sse { event: kind, data, id, .. }: Sse) -> Result<Option<End>, Failure> {
+        if kind.as_deref() == Some("compacted") {
             return Ok(Some(End::Compacted));
         }
-        let revision = event.id.as_deref().and_then(|id| id.parse().ok());
-        if event.kind == "change" {
-            let changed: WatchChange = serde_json::from_str(&event.data).map_err(|error| {
+        let revision = id.and_then(|id| id.parse().ok());
+        if kind.as_deref() == Some("change") {
+            let changed: WatchChange = serde_json::from_str(&data.unwrap_or_default()).map_err(|error| {
                 Failure::unavailable(format_args!(
                     "a front end sent an event of unknown form ({error}): use the catalogctl that came with the store"
                 ))

@@ -31,6 +31,7 @@ mod review;
 mod selling;
 mod skus;
 mod usage;
+mod watching;
 
 use std::{
     io::Write,
