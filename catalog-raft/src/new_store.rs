@@ -30,7 +30,7 @@ const NOTE_TEXT: &str = "A store was founded here. While this file exists, empty
 #[derive(Debug, Clone, clap::Args)]
 pub struct Permission {
     /// Permits founding a new store if the replica starts before this time, such as 2030-01-31T18:00:00Z.
-    #[arg(long, env = "CATALOG_STORE_NEW_STORE_UNTIL", value_name = "TIME", value_parser = humantime::parse_rfc3339)]
+    #[arg(long, env = "CATALOG_STORE_NEW_STORE_UNTIL", value_name = "TIME", value_parser = parse_time)]
     new_store_until: Option<SystemTime>,
     /// Permits founding a new store unless FILE exists, or the layout says `allow_new_store = false`. The replica
     /// writes FILE as soon as it has a store. Keep FILE on another disk than the data.
@@ -38,6 +38,10 @@ pub struct Permission {
     new_store_unless: Option<PathBuf>,
     #[arg(skip)]
     is_unconditional: bool,
+}
+
+fn parse_time(text: &str) -> Result<SystemTime, &'static str> {
+    plain_text::utc::parse(text).ok_or("write a time in UTC, such as 2030-01-31T18:00:00Z")
 }
 
 impl Permission {

@@ -236,9 +236,9 @@ fn last_output(path: &Path, begin: u64) -> String {
 
 /// Appends a line to a server's log, in the server's log format. The server is down, so there is no concurrent writer.
 fn say(server: &Supervised, what: &str) {
-    let now = humantime::format_rfc3339_millis(SystemTime::now());
+    let now = plain_text::utc::millis(SystemTime::now());
     let line = if server.format == LogFormat::Json {
-        let time = now.to_string();
+        let time = &now;
         json!({"time": time, "level": "WARN", "server": server.node, "thread": "keeper", "message": what}).to_string()
     } else {
         format!("{now} {MARK}{what}")

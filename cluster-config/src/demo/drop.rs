@@ -97,7 +97,7 @@ pub(super) async fn run(demo: &mut Demo, target: &Target<'_>, drop: Drop) -> any
 
 /// Creates the item for the sale, and returns its item number.
 async fn announce(shop: &Client, units: u64) -> anyhow::Result<u64> {
-    let opens_at = humantime::format_rfc3339_seconds(SystemTime::now() + OPENS_IN).to_string();
+    let opens_at = plain_text::utc::seconds(SystemTime::now() + OPENS_IN);
     let item = json!({
         "title": "A signed first edition", "topic": "Drop", "cost": PRICE, "quantity": units, "opens_at": opens_at,
     });

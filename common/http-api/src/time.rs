@@ -6,12 +6,9 @@ use jiff::{Timestamp, ToSpan, civil::Date, tz::TimeZone};
 
 use crate::problem::{Problem, bad_request};
 
-/// The last moment that RFC 3339 can express, in milliseconds since the Unix epoch.
-const LAST_TIME_MS: u64 = 253_402_300_799_999;
-
 /// Formats milliseconds since the Unix epoch, in UTC.
 pub fn rfc3339(time_ms: u64) -> String {
-    humantime::format_rfc3339_millis(UNIX_EPOCH + Duration::from_millis(time_ms.min(LAST_TIME_MS))).to_string()
+    plain_text::utc::millis(UNIX_EPOCH + Duration::from_millis(time_ms))
 }
 
 /// The time period given by the query parameters `from`, `to` and `zone`.

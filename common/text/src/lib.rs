@@ -1,4 +1,7 @@
-//! Formats text for terminals. Control characters in text from users and other servers are escaped, such as `\u{1b}`.
+//! Formats text, numbers and times for terminals and logs. Control characters in text from users and other servers are
+//! escaped, such as `\u{1b}`.
+
+pub mod utc;
 
 use std::{borrow::Cow, fmt::Write};
 

@@ -92,5 +92,5 @@ pub fn sha256(bytes: &[u8]) -> String {
 
 /// The date of `time` in UTC, as `2036-12-21`.
 pub fn day(time: SystemTime) -> String {
-    humantime::format_rfc3339_seconds(time).to_string().chars().take(10).collect()
+    plain_text::utc::seconds(time).chars().take(10).collect()
 }

@@ -46,7 +46,7 @@ impl Validity {
             return Err(Error(format!("it ended on {}", day(self.ends))));
         }
         if now < self.begins {
-            let begins = humantime::format_rfc3339_seconds(self.begins);
+            let begins = plain_text::utc::seconds(self.begins);
             return Err(Error(format!("it is not valid before {begins}, by this machine's clock")));
         }
         Ok(())

@@ -74,6 +74,6 @@ fn sum_of_shelves<'a>(entries: impl Iterator<Item = &'a Value>) -> Shelves {
 
 /// Converts a time of a response.
 pub fn unix_ms(time: &Value) -> u64 {
-    let time = humantime::parse_rfc3339(time.as_str().expect("a time")).expect("RFC 3339");
+    let time = plain_text::utc::parse(time.as_str().expect("a time")).expect("RFC 3339");
     time.duration_since(SystemTime::UNIX_EPOCH).expect("after 1970").as_millis() as u64
 }

@@ -123,7 +123,7 @@ fn contents(header: Header<LogId, Members>) -> Contents {
         history: History::new(header.state.group, header.membership.1.values().map(|(.., disk)| *disk)),
         revision: header.last_log_id.map_or(0, |(_, index)| index),
         orders: header.state.orders,
-        last_write: time.map(|time| humantime::format_rfc3339_seconds(time).to_string()),
+        last_write: time.map(plain_text::utc::seconds),
         replicas: header.membership.1.into_values().map(|(name, address, _)| (name, address)).collect(),
     }
 }

@@ -52,7 +52,7 @@ impl Folders {
 /// A new folder name, such as `before.2026-12-24T143000Z`. It has no colons, because scp treats the text before a colon
 /// as a host.
 pub fn new_name() -> String {
-    format!("{PREFIX}{}", humantime::format_rfc3339_seconds(SystemTime::now())).replace(':', "")
+    format!("{PREFIX}{}", plain_text::utc::seconds(SystemTime::now())).replace(':', "")
 }
 
 fn path(name: &str) -> anyhow::Result<PathBuf> {

@@ -146,7 +146,7 @@ impl Audit {
 
     fn write(&self, file: Option<&AuditFile>, log: &str, line: Line) {
         let Some(file) = file else { return };
-        let time = humantime::format_rfc3339_millis(SystemTime::now()).to_string();
+        let time = plain_text::utc::millis(SystemTime::now());
         let stamped = Stamped { time, server: &self.server, log: uses_stdout().then_some(log), line };
         let json = serde_json::to_string(&stamped).expect("text and numbers are JSON");
         file.append(format!("{}\n", shown_json(&json)));

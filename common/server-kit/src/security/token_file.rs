@@ -60,16 +60,12 @@ impl Token {
 
     /// The token's expiry time in RFC 3339 format, if it has one.
     pub fn expiry(&self) -> Option<String> {
-        self.expires.map(timestamp)
+        self.expires.map(plain_text::utc::seconds)
     }
 }
 
-fn timestamp(time: SystemTime) -> String {
-    humantime::format_rfc3339_seconds(time).to_string()
-}
-
 fn parse_time(text: &str) -> Option<SystemTime> {
-    humantime::parse_rfc3339(text).or_else(|_| humantime::parse_rfc3339(&format!("{text}T23:59:59Z"))).ok()
+    plain_text::utc::parse(text).or_else(|| plain_text::utc::parse(&format!("{text}T23:59:59Z")))
 }
 
 fn expiry<'de, D: Deserializer<'de>>(from: D) -> Result<Option<SystemTime>, D::Error> {
@@ -177,7 +173,7 @@ fn table(
         table["rate"] = value(i64::from(rate.get()));
     }
     if let Some(expires) = expires {
-        table["expires"] = value(timestamp(expires));
+        table["expires"] = value(plain_text::utc::seconds(expires));
     }
     table
 }
@@ -215,7 +211,7 @@ pub fn rotate(
         ends = old.expires.map_or(ends, |own| own.min(ends));
         let renamed = tables.get_mut(at).context("each token has a table")?;
         renamed["name"] = value(&old_name);
-        renamed["expires"] = value(timestamp(ends));
+        renamed["expires"] = value(plain_text::utc::seconds(ends));
         tables.push(table(name, &sha256(secret.as_bytes()), &old.can, old.rate, expires));
         removed.extend(earlier.map(|earlier| tokens[earlier].sha256.clone()));
         if overlap.is_zero() {
@@ -223,7 +219,7 @@ pub fn rotate(
         }
         Ok(())
     })?;
-    Ok((secret, timestamp(ends)))
+    Ok((secret, plain_text::utc::seconds(ends)))
 }
 
 /// Permanently removes the token `name` and its rotated predecessor `NAME.old`, and returns the removed names. A `name`
@@ -346,8 +342,8 @@ mod tests {
 
     #[test]
     fn an_expiry_is_a_duration_a_last_day_or_a_time() {
-        assert_eq!(parse_expiry("2100-01-31").map(timestamp).unwrap(), "2100-01-31T23:59:59Z");
-        assert_eq!(parse_expiry("2100-01-31T18:00:00Z").map(timestamp).unwrap(), "2100-01-31T18:00:00Z");
+        assert_eq!(parse_expiry("2100-01-31").map(plain_text::utc::seconds).unwrap(), "2100-01-31T23:59:59Z");
+        assert_eq!(parse_expiry("2100-01-31T18:00:00Z").map(plain_text::utc::seconds).unwrap(), "2100-01-31T18:00:00Z");
         let before = SystemTime::now();
         assert_eq!(parse_expiry("90d").unwrap().duration_since(before).unwrap().as_secs() / 86_400, 90);
         for wrong in ["", "90", "0s", "2001-01-01", "2100-02-30", "2100-01-31T18:00:00+02:00", "99999y", "später"] {
@@ -363,7 +359,7 @@ mod tests {
         add(path, "till", &[Right::Buy], rate, Some(soon)).unwrap();
         let (second, _) = rotate(path, "till", Duration::from_nanos(1), Some(soon)).unwrap();
         let (third, ends) = rotate(path, "till", 24 * hour, Some(soon)).unwrap();
-        assert_eq!(ends, timestamp(soon));
+        assert_eq!(ends, plain_text::utc::seconds(soon));
         assert_eq!(Contents::read(path).unwrap().removed.len(), 1);
         let tokens = read(path).unwrap();
         let kept: Vec<_> = tokens.iter().map(|token| (&*token.name, token.sha256.clone())).collect();

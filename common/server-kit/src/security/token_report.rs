@@ -59,5 +59,5 @@ pub(super) fn warning(label: &str, ends: SystemTime) -> String {
         Some(new) => format!("it was used in the last 10 minutes: give its clients the new token {new}"),
         None => format!("run catalogctl token rotate {name} --expires WHEN, or catalogctl token remove {name}"),
     };
-    format!("the token {name} {verb} at {}; {advice}", humantime::format_rfc3339_seconds(ends))
+    format!("the token {name} {verb} at {}; {advice}", plain_text::utc::seconds(ends))
 }

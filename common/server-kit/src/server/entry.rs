@@ -52,7 +52,7 @@ impl Entry {
         if self.format == LogFormat::Json {
             return super::json::write(&mut log, &self.server, event, span);
         }
-        let now = humantime::format_rfc3339_millis(SystemTime::now());
+        let now = plain_text::utc::millis(SystemTime::now());
         let thread = std::thread::current();
         let head = format!("{now} {:>5} {} ", event.metadata().level(), thread.name().unwrap_or("?"));
         let mut fields = Fields::default();

@@ -25,7 +25,7 @@ struct Record<'a> {
 }
 
 pub(super) fn write(log: &mut Writer<'_>, server: &str, event: &Event<'_>, span: &SpanFields) -> fmt::Result {
-    let time = &humantime::format_rfc3339_millis(SystemTime::now()).to_string();
+    let time = &plain_text::utc::millis(SystemTime::now());
     let level = event.metadata().level().as_str();
     let thread = std::thread::current();
     let mut write = |fields: &Map<String, Value>| {

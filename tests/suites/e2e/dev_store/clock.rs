@@ -12,7 +12,7 @@ const HOUR: u64 = 3_600;
 const DAY: u64 = 24 * HOUR;
 
 fn time_of(text: &Value) -> SystemTime {
-    humantime::parse_rfc3339(text.as_str().expect("a time")).expect("RFC 3339")
+    plain_text::utc::parse(text.as_str().expect("a time")).expect("RFC 3339")
 }
 
 impl Dev {
@@ -80,8 +80,8 @@ async fn more_holds_end_than_fit_into_one_entry() {
 async fn a_sale_opens_and_its_list_is_served_turn_by_turn() {
     let store = Dev::start(&[]).await;
     store.add(1).await;
-    let opens_at = humantime::format_rfc3339_seconds(store.advance(10 * DAY).await + Duration::from_secs(DAY));
-    store.send("PATCH /v1/items/1", json!({"opens_at": opens_at.to_string()})).await.expect(200);
+    let opens_at = plain_text::utc::seconds(store.advance(10 * DAY).await + Duration::from_secs(DAY));
+    store.send("PATCH /v1/items/1", json!({"opens_at": opens_at})).await.expect(200);
     let patient = json!({"wait": true, "claim_seconds": 2 * HOUR, "seconds": 2 * HOUR});
     store.hold("first", patient.clone()).await;
     store.advance(DAY - HOUR).await;

@@ -22,7 +22,8 @@ pub async fn memory(settings: &Settings, report: &mut Report) -> anyhow::Result<
         let (store, _) = Store::start("hold-memory", FEW_ITEMS, Options::new()).await?;
         let mut item = json!({"title": "A signed edition", "topic": "Drop", "cost": 40, "quantity": quantity});
         if wait {
-            item["opens_at"] = json!((chrono::Utc::now() + chrono::Days::new(1)).format("%FT%TZ").to_string());
+            item["opens_at"] =
+                json!(plain_text::utc::seconds(std::time::SystemTime::now() + std::time::Duration::from_secs(86_400)));
         }
         let item = store.post("/v1/items", &item.to_string()).await?["item_number"].take();
         let before = bytes_after_restart(&store).await?;

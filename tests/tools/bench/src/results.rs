@@ -26,7 +26,7 @@ pub struct Results {
 impl Results {
     /// An empty run that begins today.
     pub fn new(setup: Setup) -> Self {
-        Self { setup, date: chrono::Utc::now().format("%Y-%m-%d").to_string(), ..Self::default() }
+        Self { setup, date: jiff::Timestamp::now().strftime("%F").to_string(), ..Self::default() }
     }
 
     /// Reads an earlier run, which must have had the same setup.

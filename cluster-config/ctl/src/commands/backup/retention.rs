@@ -101,7 +101,7 @@ fn files_in(folder: &Path) -> io::Result<Vec<String>> {
 
 /// Returns a backup's file name, such as `bookshop-20261221T014140Z-812334.backup`. Names sort by time.
 pub(super) fn name(cluster: &str, time: SystemTime, revision: Revision) -> String {
-    let time = humantime::format_rfc3339_seconds(time).to_string().replace(['-', ':'], "");
+    let time = plain_text::utc::seconds(time).replace(['-', ':'], "");
     format!("{cluster}-{time}-{revision}{EXTENSION}")
 }
 
