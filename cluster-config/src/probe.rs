@@ -9,14 +9,15 @@ use cluster_layout::{
 };
 use futures::future::join_all;
 pub use server_kit::http_client::Answer;
+use server_kit::replica_status::ReplicaStatus;
 use tool_kit::outage::{
     self,
     sighting::{Reply, Sighting},
 };
-pub use tool_kit::probe::{Status, agreed_leader, catalogs_seen_by, get, leader, ready, search_ready, status};
+pub use tool_kit::probe::{agreed_leader, catalogs_seen_by, get, leader, ready, search_ready, status};
 
 /// The status of each replica that responds. Skips replicas known to be down or paused, which would only time out.
-pub async fn statuses(cluster: &Cluster) -> BTreeMap<String, Status> {
+pub async fn statuses(cluster: &Cluster) -> BTreeMap<String, ReplicaStatus> {
     tool_kit::probe::statuses(&cluster.layout, |node| cluster.may_answer(node)).await
 }
 
@@ -34,7 +35,7 @@ pub async fn readiness(cluster: &Cluster, node: &str) -> Reply {
 pub struct Survey {
     /// All nodes, in the order of [`Cluster::nodes`].
     pub sightings: Vec<Sighting>,
-    pub statuses: BTreeMap<String, Status>,
+    pub statuses: BTreeMap<String, ReplicaStatus>,
 }
 
 impl Survey {
@@ -60,7 +61,7 @@ impl Survey {
 }
 
 /// The status of each replica for which `may_answer` is true, even if it responds late.
-pub async fn patient_statuses(layout: &Layout, may_answer: impl Fn(&str) -> bool) -> BTreeMap<String, Status> {
+pub async fn patient_statuses(layout: &Layout, may_answer: impl Fn(&str) -> bool) -> BTreeMap<String, ReplicaStatus> {
     let replicas = layout.catalogs.iter().filter(|node| may_answer(&node.name));
     let asked = replicas
         .map(async |node| Some((node.name.clone(), tool_kit::probe::patient_status(layout, &node.name).await?)));
@@ -68,6 +69,6 @@ pub async fn patient_statuses(layout: &Layout, may_answer: impl Fn(&str) -> bool
 }
 
 /// Whether the replicas with these `statuses` are closed after a restore.
-pub fn is_closed(statuses: &BTreeMap<String, Status>) -> bool {
+pub fn is_closed(statuses: &BTreeMap<String, ReplicaStatus>) -> bool {
     outage::is_closed(statuses.values().map(|status| (status.applied, &status.findings[..])))
 }

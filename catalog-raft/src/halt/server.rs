@@ -32,11 +32,12 @@ use http_api::{
     symptoms::{HALTED, Unready},
 };
 use hyper_util::service::TowerToHyperService;
-use serde_json::{Value, json};
+use serde_json::json;
 use server_kit::{
     failed_entry::FailedEntry,
     http::{self, Gate},
     metrics::{self, Gauge},
+    replica_status::ReplicaStatus,
     security::{Security, transport::catalog_client},
 };
 use tokio::{
@@ -185,14 +186,14 @@ async fn unavailable(uri: axum::http::Uri) -> Response {
     Refused::from(problem).into_reply(Surface::of(uri.path()))
 }
 
-async fn status(State(halted): State<Arc<Halted>>) -> Json<Value> {
-    let mut status = json!(halted.status);
-    status["level"] = halted.level.into();
-    status["last_backup"] = Value::Null;
-    status["warnings"] = json!([]);
-    status["findings"] = json!([]);
-    status["failed_entry"] = json!(halted.entry);
-    status["next_step"] = halted.next_step().code().into();
+async fn status(State(halted): State<Arc<Halted>>) -> Json<ReplicaStatus> {
+    let status = ReplicaStatus {
+        raft: halted.status.clone(),
+        level: halted.level,
+        failed_entry: Some(halted.entry.clone()),
+        next_step: Some(halted.next_step().code().to_owned()),
+        ..ReplicaStatus::default()
+    };
     Json(status)
 }
 

@@ -24,7 +24,6 @@ use axum::{
     response::{IntoResponse, Response},
     routing::post,
 };
-use catalog_model::{Revision, protocol::Status};
 use catalog_net::TcpListener;
 use cluster_layout::hint::TOOL;
 use http_api::{
@@ -35,8 +34,10 @@ use http_api::{
     symptoms::{Finding, SICK, STALLED, STARTING, Unready, WRONG_CLOCK},
 };
 use hyper_util::service::TowerToHyperService;
-use serde::Serialize;
-use server_kit::{archive_status::ArchiveStatus, http, metrics};
+use server_kit::{
+    http, metrics,
+    replica_status::{LastBackup, ReplicaStatus},
+};
 use tokio::time::Instant;
 
 use crate::{
@@ -104,37 +105,7 @@ async fn no_store(mut response: Response) -> Response {
     response
 }
 
-/// The body of `GET /v1/status`: the status that replicas exchange, plus further fields for operators.
-#[derive(Debug, Serialize)]
-struct FullStatus {
-    #[serde(flatten)]
-    status: Status,
-    /// The group's feature level: the version of the rules by which it applies entries.
-    level: u8,
-    /// The last backup of the group that this replica knows of.
-    last_backup: Option<LastBackup>,
-    /// The archive's progress, if the layout has an archive.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    archive: Option<ArchiveStatus>,
-    /// Problems that an operator should fix, even though the replica may be ready.
-    warnings: Vec<String>,
-    /// The same warnings with codes, for programs.
-    findings: Vec<Finding>,
-    /// Why snapshots cannot be written.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    snapshot_error: Option<String>,
-    /// The ids and fingerprints of the requests that this replica refuses while it leads.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    blocked_requests: Vec<String>,
-}
-
-#[derive(Debug, Serialize)]
-struct LastBackup {
-    revision: Revision,
-    age_seconds: u64,
-}
-
-fn status(api: &Api) -> axum::Json<FullStatus> {
+fn status(api: &Api) -> axum::Json<ReplicaStatus> {
     let backup = api.integrity.notes().get().backup;
     let last_backup =
         backup.map(|backup| LastBackup { revision: backup.revision, age_seconds: backup.age().as_secs() });
@@ -158,7 +129,18 @@ fn status(api: &Api) -> axum::Json<FullStatus> {
     }
     let warnings = findings.iter().map(ToString::to_string).collect();
     let blocked_requests = api.blocked_requests.clone();
-    axum::Json(FullStatus { status, level, last_backup, archive, warnings, findings, snapshot_error, blocked_requests })
+    axum::Json(ReplicaStatus {
+        raft: status,
+        level,
+        last_backup,
+        archive,
+        warnings,
+        findings,
+        snapshot_error,
+        blocked_requests,
+        failed_entry: None,
+        next_step: None,
+    })
 }
 
 fn metrics(api: &Api) -> Response {

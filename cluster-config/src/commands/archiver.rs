@@ -5,10 +5,9 @@ use std::{collections::BTreeMap, path::Path};
 use anyhow::Context;
 use cluster_config::launch::{ARCHIVER, Cluster};
 use cluster_layout::hint::TOOL;
-use server_kit::{archive_status::ArchiveStatus, say};
+use server_kit::{archive_status::ArchiveStatus, replica_status::ReplicaStatus, say};
 
 use super::{signals::STOP_TIMEOUT, supervisor};
-use crate::probe::Status;
 
 /// Whether the archiver should run on this machine.
 pub fn is_wanted(cluster: &Cluster) -> bool {
@@ -48,7 +47,7 @@ pub fn restart(cluster: &Cluster) -> anyhow::Result<()> {
 }
 
 /// Prints the archive's lag, and whether the archiver is down.
-pub fn print_status(cluster: &Cluster, statuses: &BTreeMap<String, Status>) {
+pub fn print_status(cluster: &Cluster, statuses: &BTreeMap<String, ReplicaStatus>) {
     if let Some(line) = ArchiveStatus::of_group(statuses.values().filter_map(|status| status.archive.as_ref())) {
         say!("{line}");
     }

@@ -14,6 +14,7 @@ use crate::probe;
 /// How long a replica may take to report its level. A busy replica must not pass for a stopped one.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
+/// The only field of a replica's status that this check needs, so that no other field of an old release can defeat it.
 #[derive(Deserialize)]
 struct Status {
     level: u8,

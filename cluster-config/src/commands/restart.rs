@@ -12,7 +12,7 @@ use cluster_config::{
 };
 use cluster_layout::hint::TOOL;
 use http_api::symptoms::HALTED;
-use server_kit::say;
+use server_kit::{replica_status::ReplicaStatus, say};
 
 use super::{
     archiver, down, level, majority, resolve,
@@ -20,7 +20,7 @@ use super::{
     signals::STOP_TIMEOUT,
     supervisor, up,
 };
-use crate::probe::{self, Status};
+use crate::probe;
 
 const POLL: Duration = Duration::from_millis(10);
 
@@ -117,7 +117,7 @@ async fn start_and_wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<(
 
 /// Waits until `node` serves. A replica must also serve searches and have applied everything that was committed when
 /// the wait began. Returns the status if `node` is a replica.
-pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Result<Option<Status>> {
+pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Result<Option<ReplicaStatus>> {
     let is_catalog = cluster.layout.catalogs.iter().any(|known| known.name == node);
     ensure!(cluster.address(node).is_some(), "there is no node {node}: name one of {}", cluster.nodes().join(", "));
     let mut target = None;

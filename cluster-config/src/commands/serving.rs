@@ -13,9 +13,9 @@ use cluster_config::launch::Cluster;
 use cluster_layout::hint::TOOL;
 use futures::future::join_all;
 use http_api::symptoms::{HALTED, Unready};
-use server_kit::say;
+use server_kit::{replica_status::ReplicaStatus, say};
 
-use crate::probe::{self, Status, agreed_leader};
+use crate::probe::{self, agreed_leader};
 
 /// How long to wait for nodes to serve.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
@@ -102,7 +102,7 @@ pub async fn missing(cluster: &Cluster, nodes: &[String]) -> BTreeMap<String, Un
     if missing.is_empty()
         && let Some(&first) = catalogs.iter().find(|name| nodes.contains(name))
     {
-        let statuses: BTreeMap<String, Status> = probe::statuses(cluster).await;
+        let statuses: BTreeMap<String, ReplicaStatus> = probe::statuses(cluster).await;
         if agreed_leader(&statuses, catalogs.len()).is_none() {
             missing.insert(first.clone(), "no leader that a majority agrees on".into());
         }

@@ -6,7 +6,7 @@ use cluster_layout::hint::TOOL;
 use http_api::symptoms::{diagnose, is_unready};
 use plain_text::shown_json;
 use serde::Serialize;
-use server_kit::{failed_entry::blocked_line, say, table::table};
+use server_kit::{failed_entry::blocked_line, replica_status::ReplicaStatus, say, table::table};
 use tool_kit::{
     agreement::{self, ReplicaState},
     outage::{
@@ -16,7 +16,7 @@ use tool_kit::{
 };
 
 use super::supervisor;
-use crate::probe::{self, Status, Survey};
+use crate::probe::{self, Survey};
 
 /// One node's row in the output of `status`.
 #[derive(Debug, Serialize)]
@@ -33,8 +33,10 @@ struct NodeState {
     is_supervised: bool,
     /// How many of the leader's log entries this replica has not applied yet.
     lag: Option<u64>,
-    #[serde(flatten)]
-    catalog: Option<Status>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
+    #[serde(flatten, serialize_with = "tool_kit::status_json::serialize")]
+    catalog: Option<ReplicaStatus>,
 }
 
 /// Prints a table of all nodes, or with `json` a JSON document.
@@ -50,7 +52,7 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
         // Skip replicas that have detected a state mismatch themselves: they print their own warning.
         let told = told.filter(|(_, status)| status.role != DIFFERS);
         let told =
-            told.map(|(name, Status { applied, state_hash, .. })| ReplicaState { name, applied: *applied, state_hash });
+            told.map(|(name, status)| ReplicaState { name, applied: status.applied, state_hash: &status.state_hash });
         if let Some(why) = agreement::find_disagreement(told) {
             say!("{why}");
         }
@@ -109,7 +111,9 @@ fn state_of(cluster: &Cluster, sighting: &Sighting, Survey { statuses, .. }: &Su
     let last = probe::leader(statuses).map(|(_, leads)| leads.last_log);
     let lag = last.zip(catalog.as_ref()).map(|(last, status)| last.saturating_sub(status.applied));
     let address = cluster.address(&node).map(str::to_owned);
-    NodeState { state, pid: process.map(|process| process.pid()), address, why, is_supervised, lag, catalog, node }
+    let warnings = catalog.as_ref().map(|status| status.warnings.clone()).unwrap_or_default();
+    let pid = process.map(|process| process.pid());
+    NodeState { state, pid, address, why, is_supervised, lag, warnings, catalog, node }
 }
 
 fn print(states: &[NodeState], sightings: &[Sighting]) {

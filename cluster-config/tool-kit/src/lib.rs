@@ -4,3 +4,4 @@ pub mod agreement;
 pub mod help;
 pub mod outage;
 pub mod probe;
+pub mod status_json;

@@ -9,14 +9,15 @@ use anyhow::Context;
 use catalog_net::{Transport, is_certificate_error};
 use cluster_layout::Layout;
 use futures::future::join_all;
-use http_api::symptoms::{Finding, Unready};
+use http_api::symptoms::Unready;
 use hyper::StatusCode;
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::de::DeserializeOwned;
 use tokio::time::timeout;
 
 use crate::outage::sighting::{Reply, View, merge_views};
 use server_kit::{
     http_client::{self, Answer},
+    replica_status::ReplicaStatus,
     security::transport,
 };
 
@@ -24,44 +25,6 @@ use server_kit::{
 pub const STATUS_TIMEOUT: Duration = Duration::from_millis(400);
 /// The timeout of a readiness request. A front end waits one second for a quorum before it reports why it is not ready.
 const READY_TIMEOUT: Duration = Duration::from_millis(1_500);
-
-/// The fields of a catalog's `GET /v1/status` that the tools use.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Status {
-    pub role: String,
-    /// The leader's id, if the replica knows of a leader.
-    pub leader: Option<u64>,
-    pub term: u64,
-    /// Index of the last log entry.
-    pub last_log: u64,
-    /// Index of the last entry known to be committed.
-    pub committed: u64,
-    /// Index of the last entry applied.
-    pub applied: u64,
-    /// The hash of the replica's state at the revision `applied`.
-    pub state_hash: String,
-    /// The ids of the Raft group's voters. Empty before the group is initialized.
-    #[serde(default, skip_serializing)]
-    pub voters: Vec<u64>,
-    /// Problems that an operator should fix.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
-    /// The warnings with codes.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub findings: Vec<Finding>,
-    /// The ids and fingerprints of the requests that the replica refuses: the layout's `blocked_requests`.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub blocked_requests: Vec<String>,
-    /// The log entry that the replica could not apply, if it has halted.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub failed_entry: Option<server_kit::failed_entry::FailedEntry>,
-    /// A code for what the operator should do next. Set only together with `failed_entry`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub next_step: Option<String>,
-    /// The progress of the archive (the continuous backup), if one is configured.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub archive: Option<server_kit::archive_status::ArchiveStatus>,
-}
 
 /// Sends `GET path` to `address` without TLS. Returns `None` if there is no response within `time_limit`. Each request
 /// opens and closes its own connection, so that no open connection blocks the port of a restarting server.
@@ -107,12 +70,12 @@ async fn reply(layout: &Layout, node: &str, path: &str) -> Reply {
 }
 
 /// The status of the replica `node`, or `None` if it does not respond.
-pub async fn status(layout: &Layout, node: &str) -> Option<Status> {
+pub async fn status(layout: &Layout, node: &str) -> Option<ReplicaStatus> {
     get_json(layout, node, "/v1/status", STATUS_TIMEOUT).await
 }
 
 /// Like [`status`], but waits as long as for a readiness request, for callers that do not ask again.
-pub async fn patient_status(layout: &Layout, node: &str) -> Option<Status> {
+pub async fn patient_status(layout: &Layout, node: &str) -> Option<ReplicaStatus> {
     get_json(layout, node, "/v1/status", READY_TIMEOUT).await
 }
 
@@ -140,7 +103,7 @@ pub async fn catalogs_seen_by(layout: &Layout, node: &str) -> Option<BTreeSet<St
 }
 
 /// The status of each replica that responds, by name. Replicas for which `may_answer` is false are not queried.
-pub async fn statuses(layout: &Layout, may_answer: impl Fn(&str) -> bool) -> BTreeMap<String, Status> {
+pub async fn statuses(layout: &Layout, may_answer: impl Fn(&str) -> bool) -> BTreeMap<String, ReplicaStatus> {
     let requests = layout.catalogs.iter().map(|node| async {
         let status = if may_answer(&node.name) { status(layout, &node.name).await } else { None };
         Some((node.name.clone(), status?))
@@ -153,14 +116,14 @@ async fn exchange(transport: &Transport, node: &str, address: &str, path: &str) 
 }
 
 /// The current leader: of the replicas that claim to lead, the one with the highest term.
-pub fn leader(statuses: &BTreeMap<String, Status>) -> Option<(&str, &Status)> {
+pub fn leader(statuses: &BTreeMap<String, ReplicaStatus>) -> Option<(&str, &ReplicaStatus)> {
     let leaders = statuses.iter().filter(|(_, status)| status.role == "leader");
     leaders.max_by_key(|(_, status)| status.term).map(|(name, status)| (name.as_str(), status))
 }
 
 /// The leader's name, if a majority of the `voters` replicas reports the same leader and term.
-pub fn agreed_leader(statuses: &BTreeMap<String, Status>, voters: usize) -> Option<&str> {
+pub fn agreed_leader(statuses: &BTreeMap<String, ReplicaStatus>, voters: usize) -> Option<&str> {
     let (name, leads) = leader(statuses)?;
-    let agree = |status: &&Status| status.term == leads.term && status.leader == leads.leader;
+    let agree = |status: &&ReplicaStatus| status.term == leads.term && status.leader == leads.leader;
     (statuses.values().filter(agree).count() > voters / 2).then_some(name)
 }

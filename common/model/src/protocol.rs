@@ -167,7 +167,7 @@ pub const LEADER: &str = "leader";
 pub const DIFFERS: &str = "differs";
 
 /// The state of a replica. `GET /v1/status` has the same fields in the same order.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Status {
     /// The replica's name, such as `catalog-1`.
     pub node: String,

@@ -16,6 +16,7 @@ pub mod output;
 pub mod port;
 pub mod priority;
 mod private_files;
+pub mod replica_status;
 mod resources;
 pub mod security;
 pub mod server;

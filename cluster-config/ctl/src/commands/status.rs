@@ -17,6 +17,7 @@ use installer::bundle;
 use server_kit::{
     archive_status::ArchiveStatus,
     failed_entry::blocked_line,
+    replica_status::LastBackup,
     security::{
         inspect,
         report::{self, Report},
@@ -32,9 +33,7 @@ use tool_kit::outage::{
 use self::{
     evidence::Evidence,
     findings::Verdict,
-    servers::{
-        LastBackup, QUICK, Replica, Server, answers, disagreement, findings, is_closed, look, reported, sightings,
-    },
+    servers::{QUICK, Replica, Server, answers, disagreement, findings, is_closed, look, reported, sightings},
 };
 use super::Tools;
 use crate::{advice, failure::Failure, http::distrust, problem::Problem};
@@ -224,7 +223,7 @@ fn print(tools: &mut Tools, servers: &[Server]) -> Result<(), Failure> {
     if let Some(line) = blocked_line(reported(servers).map(|said| &said.blocked_requests[..])) {
         tools.out.line(line)?;
     }
-    if let Some(level) = reported(servers).filter_map(|said| said.level).max() {
+    if let Some(level) = reported(servers).map(|said| said.level).max() {
         let last = reported(servers).filter_map(|said| said.last_backup).min_by_key(|backup| backup.age_seconds);
         tools.out.line(format_args!("the group is at level {level}; {}", backup_line(last)))?;
     }

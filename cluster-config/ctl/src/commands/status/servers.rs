@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, time::Duration};
 use catalog_model::protocol::DIFFERS;
 use futures::future::join_all;
 use http_api::symptoms::{Finding, Unready};
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use server_kit::{archive_status::ArchiveStatus, failed_entry::FailedEntry};
+use serde::{Serialize, de::DeserializeOwned};
+use server_kit::replica_status::ReplicaStatus;
 use tool_kit::{
     agreement::{self, ReplicaState},
     outage::{
@@ -19,40 +19,6 @@ use crate::{commands::Tools, http::Client};
 
 /// Timeout for one status request to a server.
 pub(super) const QUICK: Duration = Duration::from_secs(1);
-
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Status {
-    pub role: String,
-    pub leader: Option<u64>,
-    pub term: u64,
-    pub last_log: u64,
-    pub committed: u64,
-    pub applied: u64,
-    pub state_hash: String,
-    /// The cluster's feature level.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub level: Option<u8>,
-    pub last_backup: Option<LastBackup>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub archive: Option<ArchiveStatus>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub blocked_requests: Vec<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub failed_entry: Option<FailedEntry>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub next_step: Option<String>,
-    /// The replica's warnings. They are not serialised here, because they are merged into [`Server::warnings`].
-    #[serde(default, skip_serializing)]
-    pub warnings: Vec<String>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub findings: Vec<Finding>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct LastBackup {
-    pub revision: u64,
-    pub age_seconds: u64,
-}
 
 /// The state of one server. `make status` prints the same JSON fields.
 #[derive(Debug, Serialize)]
@@ -78,13 +44,10 @@ pub(super) struct Server {
 #[derive(Debug, Clone, Serialize)]
 #[serde(untagged)]
 pub(super) enum Replica {
-    Reported(Box<Status>),
+    #[serde(serialize_with = "tool_kit::status_json::serialize")]
+    Reported(Box<ReplicaStatus>),
     /// The state that a front end reports, used if catalogctl cannot reach the replica itself.
-    Viewed {
-        role: Option<String>,
-        term: Option<u64>,
-        applied: Option<u64>,
-    },
+    Viewed { role: Option<String>, term: Option<u64>, applied: Option<u64> },
 }
 
 pub(super) async fn look(tools: &Tools) -> Vec<Server> {
@@ -130,7 +93,7 @@ pub(super) async fn look(tools: &Tools) -> Vec<Server> {
 async fn server(http: &Client, scheme: &str, node: &str, address: &str, view: Option<&View>) -> Server {
     let url = format!("{scheme}://{address}");
     let is_replica = node.starts_with("catalog-");
-    let status = async { if is_replica { get::<Box<Status>>(http, &url, "/v1/status").await } else { None } };
+    let status = async { if is_replica { get::<Box<ReplicaStatus>>(http, &url, "/v1/status").await } else { None } };
     let (status, reply) = tokio::join!(status, readiness(http, &url));
     let sighting = Sighting {
         node: node.to_owned(),
@@ -182,7 +145,7 @@ async fn get<T: DeserializeOwned>(http: &Client, front: &str, path: &str) -> Opt
     answer.error_for_status().ok()?.json().await.ok()
 }
 
-pub(super) fn reported(servers: &[Server]) -> impl Iterator<Item = &Status> {
+pub(super) fn reported(servers: &[Server]) -> impl Iterator<Item = &ReplicaStatus> {
     servers.iter().filter_map(|server| match &server.replica {
         Some(Replica::Reported(status)) => Some(&**status),
         _ => None,
@@ -199,7 +162,7 @@ pub(super) fn findings(servers: &[Server]) -> Vec<(&str, Vec<Finding>)> {
 }
 
 /// Returns the leader's status. If several replicas claim to lead, the replica with the highest term is chosen.
-fn leader(servers: &[Server]) -> Option<&Status> {
+fn leader(servers: &[Server]) -> Option<&ReplicaStatus> {
     reported(servers).filter(|status| status.role == "leader").max_by_key(|status| status.term)
 }
 

@@ -6,7 +6,9 @@ use http_api::symptoms::{Finding, SYMPTOMS};
 use server_kit::security::report::Report;
 use tool_kit::outage::{STORE_CLOSED, sighting::Sighting};
 
-use super::{super::servers::Status, *};
+use server_kit::replica_status::ReplicaStatus;
+
+use super::*;
 
 const THREE: &[&str] = &["a", "b", "c"];
 
@@ -30,7 +32,7 @@ impl Store {
         }
         let layout = Layout::parse(&text, "layout.toml".as_ref()).unwrap();
         let archive = Some(ArchiveStatus { revision: Some(9), ..ArchiveStatus::default() });
-        let replica = Some(Replica::Reported(Box::new(Status { archive, ..Status::default() })));
+        let replica = Some(Replica::Reported(Box::new(ReplicaStatus { archive, ..ReplicaStatus::default() })));
         let servers = layout.http_addresses().map(|(node, address)| {
             let (node, address, replica) = (node.into(), address.into(), replica.clone());
             Server {
@@ -81,7 +83,7 @@ impl Store {
         Self::with(|store| change(&mut store.evidence.archivers[0].1[1].1))
     }
 
-    fn with_replicas(change: impl Fn(&str, &mut Status)) -> Self {
+    fn with_replicas(change: impl Fn(&str, &mut ReplicaStatus)) -> Self {
         Self::with(|store| {
             for server in &mut store.servers {
                 let Some(Replica::Reported(status)) = &mut server.replica else { continue };
@@ -111,7 +113,7 @@ fn each_gap_is_found_alone() {
             Store::with_replicas(|node, it| it.findings = vec![Finding::new(STORE_CLOSED, node, "")]),
             "the store is closed",
         ),
-        (Store::with_replicas(|node, status| status.state_hash = node.into()), "the replicas' states differ"),
+        (Store::with_replicas(|node, status| status.raft.state_hash = node.into()), "the replicas' states differ"),
         (Store::with(|it| it.evidence.reports[4].1.orders_public = true), "servers have warnings"),
         (Store::with(|it| it.evidence.reports[1].1.firewall = Some(Firewall::Missing)), "the firewall of b is not"),
         (Store::with(|it| it.evidence.reports[1].1.firewall = Some(Firewall::Unused)), "the firewall of b is not"),
