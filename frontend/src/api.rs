@@ -1,7 +1,7 @@
 //! Dispatches requests: cache hits first, then the compatible routes (`/lookup/1`, …), then the shared axum routes.
 //!
 //! Cache hits bypass axum. A cached response needs only the head of a request, so [`cached_reply`] finds the response
-//! without a router, a body or an `.await`. The compatible routes parse their own paths, and bypass axum too.
+//! without a handler, a body or an `.await`. The compatible routes parse their own paths, and bypass axum too.
 //!
 //! # Invariants
 //!
@@ -29,10 +29,9 @@ use std::{
 use axum::{Router, body::Body, routing::any};
 use http_api::{
     backend::{Backend, request::Call},
-    compat::methods_of,
     items::{ItemName, ItemPage, check_encoding, parse_list},
     response::{MIN_REVISION, NO_STORE, ProblemCode, Refused, Surface, or_not_modified},
-    routes::{self, Server},
+    routes::{self, Server, Target},
 };
 use hyper::{
     Method,
@@ -63,37 +62,30 @@ pub type Request = hyper::Request<hyper::body::Incoming>;
 pub type Answering = Pin<Box<dyn Future<Output = Reply> + Send>>;
 
 /// The fast path: answers a simple GET of `/v1/items`, `/v1/items/{n}`, an item's stock or waiting list, `/lookup/{n}`
-/// or `/get_quantity/{n}` from the cache, without routing and without an `.await`. Returns `None` for any other
+/// or `/get_quantity/{n}` from the cache, without a handler and without an `.await`. Returns `None` for any other
 /// request, or if the cache has no fresh entry. The caller then uses [`answer`].
 pub fn cached_reply(front: &Front, request: &Request) -> Option<Reply> {
-    let path = request.uri().path();
     let headers = request.headers();
     if request.method() != Method::GET || headers.contains_key(MIN_REVISION) {
         return None;
     }
-    let key = if path == "/v1/items" {
-        plain_page(request.uri().query().unwrap_or_default())?
-    } else if request.uri().query().is_some() {
-        return None;
-    } else if let Some(number) = path.strip_prefix("/v1/items/") {
-        if let Some(number) = number.strip_suffix("/waiting-list") {
+    let Target { label, argument, .. } = Target::of(request.uri().path());
+    let is_conditional = || headers.contains_key(IF_MATCH) || headers.contains_key(IF_NONE_MATCH);
+    let key = match (label, request.uri().query()) {
+        ("/v1/items", query) => plain_page(query.unwrap_or_default())?,
+        ("/v1/items/{n}", None) if !is_conditional() => CacheKey::V1Item(plain_number(argument)?),
+        ("/v1/items/{n}/stock", None) => {
+            CacheKey::Stock(plain_number(argument).map(ItemName::Number).or_else(|| ItemName::parse(argument).ok())?)
+        }
+        ("/v1/items/{n}/waiting-list", None) => {
             // Handle `If-None-Match` on the fast path, because browsers and proxies send it every time they poll the
             // list.
             let known = headers.get(IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
-            return Some(or_not_modified(hit(front, &CacheKey::WaitingList(plain_number(number)?))?, known));
+            return Some(or_not_modified(hit(front, &CacheKey::WaitingList(plain_number(argument)?))?, known));
         }
-        if let Some(name) = number.strip_suffix("/stock").filter(|name| !name.contains('/')) {
-            let name = plain_number(name).map(ItemName::Number).or_else(|| ItemName::parse(name).ok())?;
-            return hit(front, &CacheKey::Stock(name));
-        }
-        if headers.contains_key(IF_MATCH) || headers.contains_key(IF_NONE_MATCH) {
-            return None;
-        }
-        CacheKey::V1Item(plain_number(number)?)
-    } else if let Some(number) = path.strip_prefix("/lookup/") {
-        CacheKey::Lookup(plain_number(number)?)
-    } else {
-        CacheKey::Quantity(plain_number(path.strip_prefix("/get_quantity/")?)?)
+        ("/lookup", None) => CacheKey::Lookup(plain_number(argument)?),
+        ("/get_quantity", None) => CacheKey::Quantity(plain_number(argument)?),
+        _ => return None,
     };
     hit(front, &key)
 }
@@ -146,7 +138,7 @@ pub fn answer(front: Arc<Front>, request: Request) -> Answering {
 
 fn route(front: Arc<Front>, mut request: Request) -> Answering {
     // The compatible routes parse their own paths, so they skip the cost of the axum router.
-    if methods_of(request.uri().path()).is_some() {
+    if Target::of(request.uri().path()).is_compatible() {
         return Box::pin(async move {
             let answered = compat::answer(&front, &mut Call::new(front.clone(), request.map(Body::new))).await;
             finish(&front, answered.unwrap_or_else(|refused| refused.into_reply(Surface::Compatible)))

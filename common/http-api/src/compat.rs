@@ -13,8 +13,8 @@ mod tests;
 use bytes::Bytes;
 use catalog_model::{Action, Item, ItemNumber, Line, Outcome, v2::ItemQuery};
 
-pub(crate) use self::parse::route_of;
-pub use self::parse::{methods_of, parse_get, parse_post, path_writes};
+pub(crate) use self::parse::{Route, route_of};
+pub use self::parse::{methods_of, parse_get, parse_post};
 
 use self::json::Writer;
 use crate::refusals::UNREADABLE;

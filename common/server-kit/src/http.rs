@@ -167,7 +167,7 @@ where
                         if request.body().size_hint().upper().is_none_or(|bytes| bytes > FREE as u64) {
                             request.extensions_mut().insert(budget.clone());
                         }
-                        let route = http_api::routes::label(request.uri().path());
+                        let route = http_api::routes::Target::of(request.uri().path()).label;
                         let series = gate.security().requests.series(route, request.method());
                         let revocation = revocation::watch(gate, &caller, route, request.headers());
                         let mut open = gate.request_log().open(trace, route, &request);

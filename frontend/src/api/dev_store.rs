@@ -9,11 +9,11 @@ use axum::body::Body;
 use bytes::Bytes;
 use http_api::{
     backend::{Backend, request::Call},
-    compat::path_writes,
     dev_store::{self, CLOCK, Clock, LOSE_RESPONSE, Losses},
     json::to_vec,
     refusals::OUTCOME_UNKNOWN,
     response::{Handled, NO_STORE, PROBLEM, REVISION, Refused, Surface},
+    routes::{Effect, Target},
 };
 use hyper::{
     Method, StatusCode,
@@ -39,7 +39,8 @@ pub(super) fn answer(front: Arc<Front>, request: Request, route: fn(Arc<Front>, 
             reply
         });
     }
-    let is_lost = is_write(&request) && take_loss(&front);
+    let is_write = Target::of(request.uri().path()).effect(request.method()) == Effect::Write;
+    let is_lost = is_write && take_loss(&front);
     let answering = route(front, request);
     if !is_lost {
         return answering;
@@ -90,13 +91,6 @@ async fn lose(front: &Front, mut call: Call) -> Handled {
 
 fn losses(front: &Front) -> MutexGuard<'_, Losses> {
     front.losses.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-fn is_write(request: &Request) -> bool {
-    let path = request.uri().path();
-    // The method alone does not identify a write: compatible routes write with GET and read with POST, and an import
-    // preview is a POST that changes nothing.
-    path_writes(path).unwrap_or_else(|| !request.method().is_safe() && path != "/v1/items:preview")
 }
 
 fn take_loss(front: &Front) -> bool {

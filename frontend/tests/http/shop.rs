@@ -22,7 +22,7 @@ impl Described {
         if !body.is_null() {
             builder = builder.json(&body);
         }
-        let route = http_api::routes::label(words[1].split('?').next().unwrap());
+        let route = http_api::routes::Target::of(words[1].split('?').next().unwrap()).label;
         let reply = self.send(status, method, route, builder).await;
         for (name, expected) in members.as_object().into_iter().flatten() {
             assert_eq!(&value(&reply.body)[name], expected, "{name} of {request}: {}", reply.body);

@@ -43,14 +43,20 @@ pub fn methods_of(path: &str) -> Option<&'static [&'static str]> {
     })
 }
 
-/// Whether `path` is a compatible route that changes state, whatever the HTTP method. `None` if there is no such route.
-pub fn path_writes(path: &str) -> Option<bool> {
-    split(path).map(|(endpoint, _)| is_write(endpoint))
+/// What servers need to know about a request to a compatible route before they parse it.
+pub(crate) struct Route<'a> {
+    pub label: &'static str,
+    pub access: Access,
+    /// Whether the route changes state, whatever the HTTP method.
+    pub writes: bool,
+    /// The path after the route's name and a slash.
+    pub arguments: &'a str,
 }
 
-/// The metrics label and the required rights of a compatible route. `None` if there is no such route.
-pub(crate) fn route_of(path: &str) -> Option<(&'static str, Access)> {
-    Some(match split(path)?.0 {
+/// `None` if `path` is not that of a compatible route.
+pub(crate) fn route_of(path: &str) -> Option<Route<'_>> {
+    let (endpoint, rest) = split(path)?;
+    let (label, access) = match endpoint {
         Endpoint::List => ("/list", Access::Browse),
         Endpoint::Search => ("/search", Access::Browse),
         Endpoint::Lookup => ("/lookup", Access::Browse),
@@ -60,7 +66,8 @@ pub(crate) fn route_of(path: &str) -> Option<(&'static str, Access)> {
         Endpoint::ChangeStock => ("/update_q", Access::Stock),
         Endpoint::Buy => ("/buy", Access::Buy),
         Endpoint::Invalidate => ("/invalidate", Access::Operate),
-    })
+    };
+    Some(Route { label, access, writes: is_write(endpoint), arguments: rest.unwrap_or_default() })
 }
 
 /// Parses the percent-encoded path of a GET. `None` if the path does not exist (404).

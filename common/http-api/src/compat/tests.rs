@@ -285,19 +285,6 @@ fn methods_tell_405_from_404() {
 }
 
 #[test]
-fn writing_and_reading_paths_are_distinguished() {
-    for path in ["/buy/1", "/buy", "/buy/x/y", "/update_c/1/0", "/update_q/", "/invalidate/1"] {
-        assert_eq!(path_writes(path), Some(true), "{path}");
-    }
-    for path in ["/list", "/search/x", "/lookup/", "/get_quantity/1", "/get_name/1"] {
-        assert_eq!(path_writes(path), Some(false), "{path}");
-    }
-    for path in ["/", "//buy/1", "/buying/1", "/BUY/1", "/v1/items", "*"] {
-        assert_eq!(path_writes(path), None, "{path}");
-    }
-}
-
-#[test]
 fn writes_become_actions() {
     let buy = Action::PlaceOrder { lines: vec![Line { item_number: 3, quantity: 1 }] };
     assert_eq!(command_action(&Operation::Buy(3)), Some(buy));

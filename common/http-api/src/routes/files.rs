@@ -11,7 +11,10 @@ use crate::{
 };
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![Route::new(Access::Stock, FRONTEND, routes!(preview)), Route::new(Access::Read, FRONTEND, routes!(export))]
+    vec![
+        Route::new(Access::Stock, FRONTEND, routes!(preview)).upload_only(),
+        Route::new(Access::Read, FRONTEND, routes!(export)),
+    ]
 }
 
 /// Previews the import of an item file

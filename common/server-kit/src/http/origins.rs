@@ -7,9 +7,9 @@
 use std::net::IpAddr;
 
 use http_api::{
-    compat,
     problem::Problem,
     refusals::{FETCHED_AHEAD, FOREIGN_PAGE},
+    routes::{Effect, Target},
 };
 use hyper::{
     HeaderMap, Method, Uri,
@@ -61,7 +61,7 @@ impl Origins {
     /// matter only if the layout has `allowed_origins`.
     pub fn judge(&self, method: &Method, uri: &Uri, headers: &HeaderMap) -> Decision {
         let allowed = if self.share() { self.allowed(headers) } else { None };
-        if writes(method, uri.path()) {
+        if Target::of(uri.path()).effect(method) != Effect::Read {
             if values(headers, &SEC_PURPOSE).chain(values(headers, &PURPOSE)).any(is_prefetch) {
                 return Decision::Refuse(fetched_ahead());
             }
@@ -137,16 +137,6 @@ impl Origins {
     /// Whether the layout has this host name, in a server's address or in an allowed origin.
     pub fn has_name(&self, name: &str) -> bool {
         self.names.iter().any(|known| known.eq_ignore_ascii_case(name))
-    }
-}
-
-/// Whether a request may change anything. A request that is not known to be read-only counts as a write.
-pub(super) fn writes(method: &Method, path: &str) -> bool {
-    match *method {
-        Method::GET | Method::HEAD => compat::path_writes(path) == Some(true),
-        Method::OPTIONS => false,
-        Method::POST => compat::path_writes(path) != Some(false),
-        _ => true,
     }
 }
 

@@ -103,7 +103,7 @@ async fn refuse(gate: &Gate, limit: usize, request: Request<Incoming>) -> Result
     let problem = UNAVAILABLE.not_attempted(&cause, nothing_done(may_have_key(&request)));
     let mut answer = refusal::answer(request.uri().path(), &problem, &problem.to_string());
     answer.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1"));
-    let route = http_api::routes::label(request.uri().path());
+    let route = http_api::routes::Target::of(request.uri().path()).label;
     gate.request_log().open(&Trace::default(), route, &request).close(&mut answer);
     refusal::read_body(request, TIMEOUT).await;
     Ok(answer)

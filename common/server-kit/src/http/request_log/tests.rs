@@ -2,7 +2,7 @@
 
 use std::{iter, sync::Arc};
 
-use http_api::routes::label;
+use http_api::routes::Target;
 use tokio::time::advance;
 
 use super::{
@@ -51,7 +51,7 @@ impl Connection {
         let (method, target) = case.request.split_once(' ').unwrap();
         let request = case.headers.iter().fold(Request::builder(), |all, (name, value)| all.header(*name, *value));
         let request = request.method(method).uri(target).body(()).unwrap();
-        let mut open = self.log.open(&self.trace, label(request.uri().path()), &request);
+        let mut open = self.log.open(&self.trace, Target::of(request.uri().path()).label, &request);
         let mut response = Response::new(());
         let handling = async {
             if method == "POST" {
