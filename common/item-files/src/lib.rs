@@ -1,13 +1,19 @@
 //! Reads and writes item files, in the forms in which people, spreadsheets and shop systems save them.
 //!
 //! [`Rows`] streams a CSV file with the store's five columns, one row at a time. Every other file is held in memory,
-//! because its rows depend on each other: [`Sheet`] recognises its format and reads its [`Entries`], and a [`Plan`]
-//! compares those with a store. To add a format, declare it in `formats.rs`.
+//! because its rows depend on each other. It passes through these modules:
 //!
-//! The reader accepts whatever is unambiguous: several separators, UTF-16, titles above the header, empty rows. It
-//! refuses whatever is ambiguous, and gives the line, the cause and the remedy: unmatched quotes, unclear decimals,
-//! other encodings. It never guesses about prices, stock or what is on sale: `mapping/doubts.rs` decides when to ask,
-//! and `mapping/support.rs` which answer to suggest.
+//! 1. `reading` turns its bytes into a header and rows of cells.
+//! 2. `mapping` decides what each column means, which gives a [`Sheet`]. Formats are declared in `mapping/formats.rs`.
+//! 3. `entries` reads the values of each item, as [`Entries`].
+//! 4. `plan` compares those with a store, as a [`Plan`].
+//!
+//! `messages` has what these tell the user, and `writing` the exports.
+//!
+//! The reader accepts whatever is unambiguous: several separators, a byte-order mark, titles above the header, empty
+//! rows. It refuses whatever is ambiguous, and gives the line, the cause and the remedy: unmatched quotes, unclear
+//! decimals, other encodings. It never guesses about prices, stock or what is on sale: `mapping/doubts.rs` decides when
+//! to ask, and `mapping/support.rs` which answer to suggest.
 //!
 //! This crate splits rows itself, because CSV libraries accept unmatched quotes.
 
@@ -43,6 +49,7 @@ pub use reading::heading_rows::HeadingRows;
 pub use reading::places::Places;
 pub use reading::raw_sheet::RawSheet;
 pub use reading::rows::{Found, Row, Rows};
+pub use reading::text::is_unicode;
 pub use writing::count_sheet::CountSheet;
 pub use writing::export::ExportColumns;
 pub use writing::write::{CsvRow, For, write_header, write_row};

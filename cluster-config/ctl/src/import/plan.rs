@@ -44,6 +44,8 @@ enum Streamable {
 fn streamable(source: &Source, args: &Import) -> Result<Streamable, Failure> {
     Ok(match Rows::new(source.again()?) {
         _ if args.options() != Options::default() => Streamable::Nothing,
+        // Only the reader of whole files asks for an encoding.
+        Ok(_) if !item_files::is_unicode(source.again()?) => Streamable::Nothing,
         Ok(rows) if rows.has_profiles() => Streamable::FiveColumns,
         Ok(_) => Streamable::All,
         Err(_) => Streamable::Nothing,

@@ -88,7 +88,7 @@ mod tests {
             rows.digest()
         };
         let text = "item_number,title,topic,cost,quantity\n1,a,t,1,1\n";
-        let wide: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let wide: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
         for (file, other) in
             [(text.as_bytes(), [text, "\n"].concat().into_bytes()), (&wide[..], [&wide[..], b"\n\0"].concat())]
         {

@@ -18,9 +18,10 @@ fn command_in(refusal: &str) -> String {
 
 #[test]
 fn a_command_has_a_placeholder_for_each_answer_that_the_file_does_not_support() {
-    let files: [(&[u8], &[&str]); 7] = [
-        (b"SKU;Rest;Name;Belopp\nA1;3;Caf\xe9;4,50\nA2;1;Te;1,00\n", &["Belopp", "Rest"]),
-        (b"SKU,Name,Pris,Antal\n1,Caf\xe9,4.50,3\n", &[]),
+    let files: [(&[u8], &[&str]); 8] = [
+        (b"SKU,Name,Price,Stock\n1,Caf\xe9,4.50,3\n", &["windows-1252"]),
+        ("SKU;Rest;Name;Belopp\nA1;3;Café;4,50\nA2;1;Te;1,00\n".as_bytes(), &["Belopp", "Rest"]),
+        ("SKU,Name,Pris,Antal\n1,Café,4.50,3\n".as_bytes(), &[]),
         ("Name;Preis;Verkaufspreis;Bestand\nCafé;4,50;5,00;3\n".as_bytes(), &["Preis"]),
         ("Código;Nombre;Precio;Existencias\nA;Café;4,50;3,000\n".as_bytes(), &["comma"]),
         ("SKU,Name,Price,Stock\nA,Café,4.50,3.9\nB,Oil,5.00,1\n".as_bytes(), &["down"]),

@@ -129,6 +129,11 @@ pub fn xls(rows: &[Vec<Cell>], encoding: Option<&'static item_files::Encoding>) 
     xls_with(rows, encoding, &[])
 }
 
+/// In the format of Excel 95, as Excel itself writes it.
+pub fn xls_with_code_page(rows: &[Vec<Cell>], encoding: &'static item_files::Encoding, code_page: u16) -> Vec<u8> {
+    xls_with(rows, Some(encoding), &record(0x42, &[&code_page.to_le_bytes()]))
+}
+
 /// As a library writes it that adds the record `RECALCID` without calculating anything.
 pub fn xls_with_recalc_id(rows: &[Vec<Cell>]) -> Vec<u8> {
     xls_with(rows, None, &record(0x1C1, &[&[0xC1, 1, 0, 0], &0x1_E667_u32.to_le_bytes()]))

@@ -4,7 +4,7 @@ use http_api::json::ImportPreview;
 use import_plan::{Choices, StoreFacts, preview};
 use item_files::Encoding;
 
-use crate::containers::{Cell, Container, text, xls};
+use crate::containers::{Cell, Container, text, xls, xls_with_code_page};
 
 pub fn read(file: impl AsRef<[u8]>, query: &str) -> ImportPreview {
     let query: Vec<_> =
@@ -56,11 +56,37 @@ fn the_right_encoding_is_offered_with_its_text_and_then_counts() {
 }
 
 #[test]
-fn western_text_in_an_old_workbook_stops_no_script() {
-    let file = xls(&priced(&["Café"], &Cell::Number(2.0)), Some(encoding("windows-1252")));
-    assert_eq!(asked(&read(&file, "ask=true")), ["encoding=windows-1252*"]);
-    let script = read(&file, "");
-    assert!(script.rows[0].title == "Café" && script.warnings[0].contains("encoding"), "{script:?}");
+fn an_old_workbook_is_read_in_its_code_page_and_otherwise_raises_the_question() {
+    for (label, code_page, title) in [("windows-1252", 1252, "Café"), ("windows-1251", 1251, "Вилка")] {
+        let table = priced(&[title], &Cell::Number(2.0));
+        assert_eq!(read(xls_with_code_page(&table, encoding(label), code_page), "").rows[0].title, title);
+        let script = read(xls(&table, Some(encoding(label))), "");
+        assert!(script.rows.is_empty() && script.errors[0].detail.contains("which encoding"), "{script:?}");
+    }
+    let ascii = xls(&priced(&["Mug"], &Cell::Number(2.0)), Some(encoding("windows-1252")));
+    assert_eq!(read(ascii, "").rows[0].title, "Mug");
+}
+
+#[test]
+fn the_question_about_an_encoding_names_and_shows_the_first_line_that_is_not_utf8() {
+    let feed = "<?xml version='1.0' encoding='ISO-8859-1'?>\n<rss><item><title>Mug</title><price>2.00 EUR</price></item>\n\
+                <item><title>Crème</title><price>2.00 EUR</price></item></rss>";
+    let csv = "Name,Price\nMug,2\nCrème,2\nBrûlée,2\n";
+    for text in [csv, &csv.replace('\n', "\r\n"), &csv.replace('\n', "\r"), feed] {
+        let file = encoding("windows-1252").encode(text).0;
+        let script = read(&*file, "");
+        assert_eq!((script.rows.len(), script.errors[0].line), (0, 3), "{text}");
+        let offer = &read(&*file, "ask=true").questions[0].choices[0];
+        assert!(offer.value == "windows-1252" && offer.examples == ["Crème"] && !offer.suggested, "{offer:?}");
+        assert_eq!(read(&*file, "encoding=windows-1252").rows[1].title, "Crème");
+    }
+}
+
+#[test]
+fn utf16_without_a_byte_order_mark_needs_its_name() {
+    let file = Vec::from_iter("Name,Price\nCrème,2\n".encode_utf16().flat_map(u16::to_le_bytes));
+    assert!(read(&*file, "").errors[0].detail.contains("add --encoding utf-16le"));
+    assert_eq!(read(&*file, "encoding=utf-16le").rows[0].title, "Crème");
 }
 
 #[test]

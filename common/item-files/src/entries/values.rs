@@ -73,7 +73,7 @@ pub fn text(
     most: usize,
     mut remark: impl FnMut(Remark),
 ) -> Result<String, String> {
-    let text = utf8(column, bytes)?;
+    let text = &*String::from_utf8_lossy(bytes);
     let trimmed = text.trim_matches(is_blank);
     if trimmed.is_empty() && !text.is_empty() {
         return Err(format!("{column} is blank: fill in the cell"));
@@ -111,7 +111,8 @@ pub fn text(
 }
 
 pub fn number(column: &str, bytes: &[u8], least: u64) -> Result<u64, String> {
-    let text = utf8(column, bytes)?.trim_matches(is_blank);
+    let text = String::from_utf8_lossy(bytes);
+    let text = text.trim_matches(is_blank);
     let whole = without_zeros(text, column == "cost").map(str::to_owned).or_else(|| without_exponent(text));
     match whole.as_deref().unwrap_or(text).parse::<u64>() {
         Ok(number) if (least..=MAX_NUMBER).contains(&number) => Ok(number),
@@ -186,12 +187,4 @@ fn fault(column: &str, text: &str, least: u64) -> String {
         );
     }
     not_whole
-}
-
-pub fn utf8<'a>(column: &str, bytes: &'a [u8]) -> Result<&'a str, String> {
-    std::str::from_utf8(bytes).map_err(|_| {
-        let part = |part: std::str::Utf8Chunk<'_>| format!("{}{}", part.valid(), WINDOWS_1252.decode(part.invalid()).0);
-        let text: String = bytes.utf8_chunks().map(part).collect();
-        format!("{column} is not UTF-8 (in Windows-1252 it would be \"{}\"): save the file as UTF-8, or add --encoding windows-1252", shown(&text))
-    })
 }

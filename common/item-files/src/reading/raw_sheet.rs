@@ -67,12 +67,12 @@ impl RawSheet {
         let (mut table, sheet_note) = table(source, options, score_with)?;
         let others = std::mem::take(&mut table.others);
         let first_sheet = OutlineSheet { name: table.name.clone(), rows: table.rows(), is_read: true, is_alike: true };
-        let read = [&table].into_iter().chain(others.iter().filter(|_| options.reads_all_sheets));
-        let encoding = table.lacks_encoding.then(|| doubt_about_encoding(read.flat_map(|one| &one.lines)));
-        let encoding = encoding.transpose()?.flatten();
+        if table.lacks_encoding {
+            let read = [&table].into_iter().chain(others.iter().filter(|_| options.reads_all_sheets));
+            check_ascii(read.flat_map(|one| &one.lines))?;
+        }
         let header = find_header(&table.lines, options, !named.is_empty(), |line| score_with(line, true))?;
         let mut sheet = Self::below_header(table, header, options);
-        sheet.doubts.extend(encoding);
         sheet.notes.splice(..0, sheet_note);
         let line = sheet.headings.line;
         let refuse = |why| Faults::from(Unreadable { line, why });
@@ -278,16 +278,12 @@ fn is_header(first: &Line, chosen: &[&ColumnChoice], score: usize, is_shaped: bo
     score > 1 || !cells.is_empty() && cells.iter().all(is_word)
 }
 
-/// Asks for the encoding of a workbook that does not declare one. For Western text the question is returned as `Ok` and
-/// does not stop a script, because earlier releases read such text correctly without asking.
-fn doubt_about_encoding<'a>(lines: impl Iterator<Item = &'a Line>) -> Result<Option<Faults>, Faults> {
-    let cells = lines.flat_map(|line| line.cells.iter().map(|cell| (line.number, &cell.raw)));
-    let mut foreign = cells.filter(|(_, text)| !text.is_ascii()).peekable();
-    let Some(&(line, _)) = foreign.peek() else { return Ok(None) };
-    let bytes: Vec<_> = foreign.flat_map(|(_, text)| text.chars().chain([' '])).map(|c| c as u8).collect();
+/// Asks for the encoding of a workbook that does not declare one, unless its text is ASCII.
+fn check_ascii<'a>(mut lines: impl Iterator<Item = &'a Line>) -> Result<(), Faults> {
+    let Some(line) = lines.find(|line| line.cells.iter().any(|cell| !cell.raw.is_ascii())) else { return Ok(()) };
+    let bytes: Vec<_> = line.cells.iter().flat_map(|cell| cell.raw.chars().chain([' '])).map(|c| c as u8).collect();
     let why = "the workbook does not say which encoding its text has: say so with --encoding".to_owned();
-    let question = encodings::question(line, why, &bytes);
-    if question.remedies.iter().any(|remedy| remedy.is_suggested) { Ok(Some(question)) } else { Err(question) }
+    Err(encodings::question(line.number, why, &bytes))
 }
 
 /// Reads a workbook, a feed or delimited text into a table, with an optional note for the user. `score` counts the
@@ -308,18 +304,11 @@ fn table(
     if let Some(found) = workbook::read(&bytes, options, has_items).map_err(refuse)? {
         return Ok(found);
     }
-    let encoding = options.encoding.or_else(|| product_feed::encoding_of(&bytes));
-    let decoded: Option<Cow<'_, str>> = match encoding.map(|encoding| encoding.decode(&bytes)) {
-        Some((_, used, true)) => {
-            return Err(refuse(format!("the file is not in {}: name another --encoding", used.name())));
-        }
-        other => other.map(|(text, ..)| text),
-    };
-    let text = decoded.as_deref().map_or(&bytes[..], str::as_bytes);
-    let table = if product_feed::is_feed(text) {
-        product_feed::read(text).map_err(Faults::from)
+    let text = encodings::decode(&bytes, options.encoding)?;
+    let table = if product_feed::is_feed(&text) {
+        product_feed::read(&text)
     } else {
-        delimited::read(text, |line| score(line, true))
+        delimited::read(&text, |line| score(line, true))
     };
     let ignored = options.sheet.as_ref().map(|_| "--sheet").or(options.reads_all_sheets.then_some("--sheets"));
     Ok((table?, ignored.map(|option| format!("{option} was ignored: this is not a workbook"))))

@@ -3,7 +3,6 @@
 pub mod delimited;
 pub mod product_feed;
 pub mod workbook;
-mod xls_facts;
 
 use crate::{Unreadable, entries::values::is_blank};
 

@@ -10,7 +10,7 @@ const FILE: &str = "\u{feff}Stock;;;;\r\nitem_number;title;topic;cost;quantity\r
 
 #[test]
 fn fuzz_files() {
-    let files = prop_oneof![Just(FILE.as_bytes().to_vec()), Just(utf16(FILE, u16::to_le_bytes))];
+    let files = prop_oneof![Just(FILE.as_bytes().to_vec()), Just(utf16(&format!("\u{feff}{FILE}"), u16::to_le_bytes))];
     fuzz("files of items", (files, spoilings()), |(good, spoilings)| {
         assert_eq!(read(&good).expect("a good file").0.len(), 2);
         let bad = spoil(good, &spoilings);

@@ -55,7 +55,12 @@ fn ordinary_files_are_read() {
     }
     for of in [u16::to_le_bytes, u16::to_be_bytes] {
         is_a_pot(utf16(&format!("\u{feff}{plain}"), of));
-        is_a_pot(utf16(&plain.replace(',', "\t"), of));
+        is_a_pot(utf16(&format!("\u{feff}{}", plain.replace(',', "\t")), of));
+        is_refused(
+            utf16(&plain, of),
+            1,
+            "UTF-16 without a byte-order mark: save it as UTF-8, or add --encoding utf-16",
+        );
     }
     for end in ["\r\n", "\r"] {
         is_a_pot(plain.replace('\n', end));
@@ -175,7 +180,7 @@ fn all_errors_of_a_row_are_reported_in_column_order() {
     is_refused(
         [HEADER.as_bytes(), b"1,Caf\xe9,t,1,1\n"].concat(),
         2,
-        "title is not UTF-8 (in Windows-1252 it would be \"Café\")",
+        "the text is not UTF-8: say what it is with --encoding",
     );
 }
 
@@ -199,7 +204,7 @@ fn other_file_types_are_named_in_the_error() {
     }
     let mut half = utf16(&format!("\u{feff}{HEADER}1,a,t,1,1\n"), u16::to_le_bytes);
     half.push(b'2');
-    assert!(read(&half).expect_err("half a character").1.contains("not UTF-16 throughout"));
+    assert!(read(&half).expect_err("half a character").1.contains("the text is not UTF-16LE"));
 }
 
 #[test]
@@ -212,14 +217,14 @@ fn a_row_has_the_line_on_which_it_begins() {
     for end in ["\n", "\r\n", "\r"] {
         let text = text.replace('\n', end);
         assert_eq!(lines(text.as_bytes()), [2, 5, 7, 9]);
-        assert_eq!(lines(&utf16(&text, u16::to_be_bytes)), [2, 5, 7, 9]);
+        assert_eq!(lines(&utf16(&format!("\u{feff}{text}"), u16::to_be_bytes)), [2, 5, 7, 9]);
     }
     // More rows than fit the buffer.
     let many: String = (1..=5000).map(|n| format!("{n},{},t,1,1\r\n\r\n", "x".repeat(n % 97 + 1))).collect();
     let many = format!("{}{many}", HEADER.replace('\n', "\r\n"));
     let expected: Vec<u64> = (0..5000).map(|n| 2 + 2 * n).collect();
     assert_eq!(lines(many.as_bytes()), expected);
-    assert_eq!(lines(&utf16(&many, u16::to_le_bytes)), expected);
+    assert_eq!(lines(&utf16(&format!("\u{feff}{many}"), u16::to_le_bytes)), expected);
 }
 
 #[test]

@@ -29,7 +29,7 @@ export const OPTIONS = {
   existing: ["Existing items", [["update", "Update them"], ["keep", "Leave them as they are"], ["refuse", "Refuse the file"]]],
   stock: ["Their stock", [["keep", "Keep the store’s"], ["set", "Replace it: a count"], ["add", "Add to it: a delivery"]]],
   decimal: ["Decimals", [["", "As the file shows"], ["point", "1,234.50"], ["comma", "1.234,50"]]],
-  encoding: ["Encoding", [["", "Unicode"], ...["windows-1252", "windows-1250", "windows-1251", "macintosh", "shift_jis", "gb18030", "big5", "euc-kr"].map((name) => [name, name])]],
+  encoding: ["Encoding", [["", "Unicode"], ...["windows-1252", "windows-1250", "windows-1251", "windows-1253", "macintosh", "shift_jis", "gbk", "big5", "euc-kr", "utf-16le", "utf-16be"].map((name) => [name, name])]],
   locations: ["Locations", [["", "As the file shows"], ["all", "Keep each"], ["sum", "Add them up"]]],
   location: ["Only the location", [["", "Not chosen"]]],
   into: ["Into the location", [["", "As the file shows"]]],

@@ -2,34 +2,17 @@
 
 use std::collections::HashMap;
 
-use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 use quick_xml::{Reader, escape::unescape, events::Event};
 
 use super::{Cell, Kind, Line, Table};
 use crate::{Unreadable, messages::escaping::escaped};
 
-pub fn is_feed(bytes: &[u8]) -> bool {
-    let start = bytes.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(bytes).trim_ascii_start();
-    ["<?xml", "<rss", "<feed", "<rdf:", "<!--", "<!DOCTYPE"].iter().any(|tag| start.starts_with(tag.as_bytes()))
+pub fn is_feed(text: &str) -> bool {
+    let start = text.trim_ascii_start();
+    ["<?xml", "<rss", "<feed", "<rdf:", "<!--", "<!DOCTYPE"].iter().any(|tag| start.starts_with(tag))
 }
 
-/// Detects the encoding of a feed from its first bytes or its XML declaration. Returns `None` for UTF-8, and for a file
-/// that is not a feed.
-pub fn encoding_of(bytes: &[u8]) -> Option<&'static Encoding> {
-    let start = &bytes[..bytes.len().min(200)];
-    let wide =
-        [UTF_16LE, UTF_16BE].into_iter().find(|wide| is_feed(wide.decode(start).0.as_bytes()) && start.contains(&0));
-    if wide.is_some() || !is_feed(start) || std::str::from_utf8(bytes).is_ok() {
-        return wide;
-    }
-    let declaration = String::from_utf8_lossy(start);
-    let label = declaration.split_once("encoding=")?.1.split(['"', '\'']).nth(1)?;
-    Encoding::for_label_no_replacement(label.as_bytes()).filter(|declared| *declared != UTF_8)
-}
-
-pub fn read(bytes: &[u8]) -> Result<Table, Unreadable> {
-    let not_utf8 = |_| Unreadable { line: 1, why: "the feed is not UTF-8: name its --encoding".to_owned() };
-    let xml = std::str::from_utf8(bytes).map_err(not_utf8)?.trim_start_matches('\u{feff}');
+pub fn read(xml: &str) -> Result<Table, Unreadable> {
     let mut reader = Reader::from_str(xml);
     let mut table = Table::default();
     let mut columns = HashMap::<String, usize>::new();

@@ -10,7 +10,7 @@ use encoding_rs::Encoding;
 use quick_xml::events::{BytesStart, Event};
 use zip::ZipArchive;
 
-use super::{Cell, Kind, Line, MAX_COLUMNS, Table, xls_facts::XlsFacts};
+use super::{Cell, Kind, Line, MAX_COLUMNS, Table};
 use crate::{
     Options,
     messages::escaping::{escaped, shown},
@@ -93,11 +93,10 @@ pub fn read(
 /// because later formats use Unicode.
 fn open<'a>(bytes: &'a [u8], encoding: Option<&'static Encoding>) -> Fallible<Option<Workbook<'a>>> {
     if bytes.starts_with(&[0xD0, 0xCF, 0x11, 0xE0]) {
-        let facts = XlsFacts::of(bytes)?;
         let mut options = XlsOptions::default();
         options.max_cells = MAX_CELL_BYTES / size_of::<Data>();
-        options.force_codepage = if facts.is_unicode { None } else { encoding.and_then(codepage::from_encoding) };
-        let lacks_encoding = !facts.is_unicode && !facts.has_code_page && options.force_codepage.is_none();
+        options.force_codepage = encoding.and_then(codepage::from_encoding);
+        let lacks_encoding = options.force_codepage.is_none() && lacks_code_page(bytes);
         let sheets = Sheets::Xls(Xls::new_with_options(Cursor::new(bytes), options)?);
         // No record proves a calculation: libraries that calculate nothing write `RECALCID` too.
         return Ok(Some(Workbook { sheets, is_stale: true, lacks_encoding }));
@@ -132,6 +131,16 @@ fn open<'a>(bytes: &'a [u8], encoding: Option<&'static Encoding>) -> Fallible<Op
         (Sheets::Xlsx(Xlsx::new(Cursor::new(bytes))?), has_any(&["fullCalcOnLoad=\"1\"", "fullCalcOnLoad=\"true\""]))
     };
     Ok(Some(Workbook { sheets, is_stale, lacks_encoding: false }))
+}
+
+/// Whether an `.xls` file is of Excel 95 and names no code page. calamine does not tell, and would read any such text
+/// as Latin-1.
+fn lacks_code_page(bytes: &[u8]) -> bool {
+    // A workbook's stream starts at a multiple of 64 bytes with the record BOF, which has the version. The record
+    // CODEPAGE is among the next few. See Microsoft's specification [MS-XLS].
+    let starts = (0..bytes.len()).step_by(64).map(|at| &bytes[at..bytes.len().min(at + 256)]);
+    let mut old_workbooks = starts.filter(|start| matches!(start, [0x09, 0x08, _, 0, 0, 5, 5, 0, ..]));
+    old_workbooks.any(|start| !start.windows(4).any(|head| head == [0x42, 0, 2, 0]))
 }
 
 /// Estimates the memory that calamine will allocate for the counts declared in one XML part of a workbook: it reserves
