@@ -18,6 +18,7 @@ mod import;
 mod item_pages;
 mod journal;
 mod openapi;
+mod report_file;
 mod watch;
 
 use std::{

@@ -63,7 +63,7 @@ pub struct Tools {
     /// Whether a write has succeeded. If so, a later failure must not exit with a status that means "nothing was done".
     has_written: bool,
     /// The currency in which prices are shown, cached after the first read of the shop's settings.
-    prices: Option<lookup::Prices>,
+    prices: Option<report_files::Prices>,
     /// The command line to suggest for a retry. Answers to prompts are added to it as options.
     retry: CommandLine,
 }

@@ -148,6 +148,16 @@ pub enum LocalEndpoint {
     Preview,
     /// `/v1/items:export`, at front ends.
     Export,
+    /// `/v1/orders:export`, `/v1/sales:export` and `/v1/stock:export`, at front ends.
+    ReportFile(Report),
+}
+
+/// A report that can be downloaded as a CSV file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Report {
+    Orders,
+    Sales,
+    Stock,
 }
 
 /// How recent a read must be.

@@ -14,6 +14,7 @@ mod items;
 mod local;
 mod orders;
 mod problems;
+mod report_files;
 mod reports;
 mod retention;
 mod shipments;
@@ -67,6 +68,7 @@ pub(crate) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         warehouse::routes(),
         shipments::routes(),
         reports::routes(),
+        report_files::routes(),
         webhooks::routes(),
         problems::routes(),
         access::routes(),

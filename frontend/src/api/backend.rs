@@ -104,6 +104,7 @@ impl Backend for Front {
                 LocalEndpoint::OpenApi => Ok(openapi::document(call.if_none_match().as_deref())),
                 LocalEndpoint::Preview => import::preview(&self, call).await,
                 LocalEndpoint::Export => export::download(self, &call).await,
+                LocalEndpoint::ReportFile(report) => super::report_file::download(self, &call, report).await,
                 LocalEndpoint::Status => Err(Refused::not_found()),
             }
         })

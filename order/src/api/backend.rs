@@ -67,6 +67,7 @@ impl Backend for Shop {
             | LocalEndpoint::Cluster
             | LocalEndpoint::Preview
             | LocalEndpoint::Export
+            | LocalEndpoint::ReportFile(_)
             | LocalEndpoint::OpenApi => Err(Refused::not_found()),
         }))
     }

@@ -29,7 +29,8 @@ const OPERATIONS: [(&str, &str); 11] = [
     ("browse read", "listItems countItems getItem getStock getShop getWaitingList listLocations watchItems"),
     (
         "read",
-        "listChangedItems exportItems listOrders listHolds countHolds getRetention readJournal getSales getPastStock",
+        "listChangedItems exportItems listOrders listHolds countHolds getRetention readJournal getSales getPastStock \
+         exportOrders exportSales exportStock",
     ),
     ("read buy", "getOrder getHold listShipments getChannelOrder"),
     ("buy,stock buy,edit", "reportOrder"),

@@ -35,7 +35,7 @@ const NEEDS: [(&str, &str, &str); 20] = [
         "read",
         "GET HEAD",
         "/v1/orders /v1/holds /v1/journal /v1/sales /v1/stock /v1/items:changes /v1/items:export \
-         /v1/items:summary?on_sale=any",
+         /v1/items:summary?on_sale=any /v1/orders:export /v1/sales:export /v1/stock:export",
     ),
     ("read buy", "GET HEAD", "/v1/orders/k /v1/orders/k/shipments /v1/holds/k"),
     ("buy", "GET HEAD POST", "/buy/1 /buy/ /buy /buy/%31"),

@@ -79,6 +79,7 @@ impl Backend for Api {
                 | LocalEndpoint::Cluster
                 | LocalEndpoint::Preview
                 | LocalEndpoint::Export
+                | LocalEndpoint::ReportFile(_)
                 | LocalEndpoint::OpenApi => Err(Refused::not_found()),
             }
         })

@@ -1,12 +1,10 @@
 //! Shows the basket of an order or a hold: each line with its exact amount, and the parts under their kit.
 
-use std::{cmp::Reverse, collections::BTreeMap};
+use std::collections::BTreeMap;
 
-use http_api::json::{BasketLine, BasketPart, Order, OrderLine};
-use item_files::CsvRow;
+use http_api::json::{BasketLine, BasketPart, OrderLine};
+use report_files::Prices;
 use server_kit::table::{Align, Columns};
-
-use super::lookup::Prices;
 
 /// The columns of a basket's table. There is no unit price, because the units of one line may differ by a cent.
 const COLUMNS: [(&str, Align); 6] = [
@@ -79,29 +77,4 @@ fn about_units<'a>(rows: impl Iterator<Item = &'a OrderLine>, returned: u64) -> 
 
 fn with_remarks(title: String, remarks: &[String]) -> String {
     if remarks.is_empty() { title } else { format!("{title} ({})", remarks.join(", ")) }
-}
-
-fn line_of<'a>(row: &OrderLine, basket: &'a [BasketLine]) -> Option<&'a BasketLine> {
-    basket.iter().find(|line| row.line.as_ref() == Some(&line.id))
-}
-
-/// Appends the CSV cells `line` and `kit`: the basket line that `row` belongs to, and its item number if it is a kit.
-pub fn with_line_and_kit(cells: CsvRow, row: &OrderLine, basket: &[BasketLine]) -> CsvRow {
-    let kit = line_of(row, basket).filter(|line| !line.parts.is_empty());
-    cells.text(row.line.as_deref()).optional_number(kit.map(|line| line.item_number))
-}
-
-/// Returns how many units of the order row at index `at` were returned, or `None` if the order has no basket. The store
-/// counts returns per basket line and item, so they are assigned to the more expensive rows first.
-pub fn returned_of_row(order: &Order, at: usize) -> Option<u64> {
-    let row = &order.lines[at];
-    let line = line_of(row, &order.basket)?;
-    let part = line.parts.iter().find(|part| part.item_number == row.item_number);
-    let returned = part.map_or(line.returned, |part| part.returned);
-    let comes_first = |(position, other): &(usize, &OrderLine)| {
-        let is_sibling = other.item_number == row.item_number && other.line == row.line;
-        is_sibling && (Reverse(other.unit_cost), *position) < (Reverse(row.unit_cost), at)
-    };
-    let earlier = order.lines.iter().enumerate().filter(comes_first).map(|(_, other)| other.quantity).sum();
-    Some(returned.saturating_sub(earlier).min(row.quantity))
 }

@@ -14,10 +14,11 @@ use http_api::json::Item;
 use import_plan::stored;
 use item_files::{CountSheet, ExportColumns, For, Options, Rows, Sheet};
 use money::Decimal;
+use report_files::Prices;
 use serde::Serialize;
 use tempfile::SpooledTempFile;
 
-use super::{Tools, lookup::Prices, warehouse};
+use super::{Tools, warehouse};
 use crate::{
     failure::Failure,
     import::{journal, listing::each_page},

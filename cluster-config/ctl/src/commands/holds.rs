@@ -4,14 +4,17 @@ use http_api::json::{Hold, HoldChange, HoldPage, HoldPurchase, HoldState, NewHol
 use item_files::CsvRow;
 use jiff::tz::TimeZone;
 use plain_text::shown;
+use report_files::{
+    Prices,
+    orders::{with_line, with_line_and_kit},
+};
 use reqwest::Method;
 use server_kit::table::Align;
 
 use super::{
-    Tools, baskets, body,
+    Tools, body,
     doubts::{self, Draft, Subject},
     listing::{Listed, Listing},
-    lookup::Prices,
     orders, waiting,
 };
 use crate::{
@@ -168,13 +171,7 @@ impl Listed<7> for Hold {
         ("STATE", Align::Left),
         ("BY", Align::Left),
     ];
-    const CSV_HEADER: &'static str = "hold,time,state,seconds_left,position,customer,note,item_number,sku,title,quantity,unit_price,amount,currency,options,reference";
-
-    const CSV_LATER: &'static str = ",line,kit,by";
-
-    fn csv_later(&self, at: usize, row: CsvRow, _prices: Prices) -> CsvRow {
-        baskets::with_line_and_kit(row, &self.lines[at], &self.basket).text(self.by.as_deref())
-    }
+    const CSV_HEADER: &'static str = "hold,time,state,seconds_left,position,customer,note,item_number,sku,title,quantity,unit_price,amount,currency,options,reference,day,line,kit,by";
 
     fn time_and_currency(&self) -> (&str, Option<&str>) {
         (&self.time, self.currency.as_deref())
@@ -191,12 +188,15 @@ impl Listed<7> for Hold {
         vec![[self.id.clone(), self.seconds_left.to_string(), prices.format(self.total), items, customer, state, by]]
     }
 
-    fn csv_rows(&self, prices: Prices) -> Vec<CsvRow> {
+    fn csv_rows(&self, prices: Prices, day: Option<&str>) -> Vec<CsvRow> {
         let position = self.position.map(|position| position.to_string()).unwrap_or_default();
         let hold = CsvRow::default().text(&*self.id).text(&*self.time).text(&*state(self).to_string());
         let hold =
             hold.number(self.seconds_left).number(position).text(self.customer.as_deref()).text(self.note.as_deref());
-        let rows = self.lines.iter().map(|line| orders::with_line(hold.clone(), line, prices).options(&line.options.0));
-        rows.map(|row| row.text(self.reference.as_deref())).collect()
+        let row = |line| {
+            let row = with_line(hold.clone(), line, prices).options(&line.options.0).text(self.reference.as_deref());
+            with_line_and_kit(row.text(day), line, &self.basket).text(self.by.as_deref())
+        };
+        self.lines.iter().map(row).collect()
     }
 }

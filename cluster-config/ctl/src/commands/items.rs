@@ -5,6 +5,7 @@ use std::time::Duration;
 use http_api::json::{Item, ItemChange, ItemPage, KitPart, LocationStock, NewItem};
 use item_files::{Access, ITEM_FIELDS, ItemField};
 use plain_text::shown;
+use report_files::Prices;
 use reqwest::Method;
 use server_kit::table::{Align, Columns};
 use tokio::time::timeout;
@@ -12,9 +13,7 @@ use tokio::time::timeout;
 use super::{
     Tools, body,
     doubts::{self, Draft, Subject},
-    effects,
-    lookup::Prices,
-    read_query, waiting,
+    effects, read_query, waiting,
 };
 use crate::{
     cli::{Add, ItemRef, ListOptions},

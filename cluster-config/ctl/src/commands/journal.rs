@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use http_api::json::{ChangeAt, JournalEntry, JournalLine, JournalPage};
 use item_files::CsvRow;
+use report_files::Prices;
 use server_kit::table::Align;
 use tokio::time::sleep;
 
 use super::{
     Tools,
     listing::{Listed, Listing},
-    lookup::Prices,
 };
 use crate::{
     cli::Journal,
@@ -90,22 +90,8 @@ impl Listed<9> for JournalEntry {
         ("BY", Align::Left),
         ("DETAILS", Align::Left),
     ];
-    const CSV_HEADER: &'static str = "cursor,time,kind,item_number,sku,quantity,on_hand_change,unit_price,previous_unit_price,currency,order,by,reason,locations,reference";
-
-    const CSV_LATER: &'static str =
-        ",channel,committed_change,owed_change,promised_change,line,kit,kit_quantity,refunded,corrected,warning";
-
-    fn csv_later(&self, at: usize, row: CsvRow, prices: Prices) -> CsvRow {
-        let row = row.text(self.channel.as_deref());
-        let line = &self.lines[at];
-        let row = changes(line).into_iter().fold(row, |row, (_, change)| row.number(change.unwrap_or(0)));
-        row.text(line.line.as_deref())
-            .optional_number(line.kit)
-            .optional_number(line.kit_quantity)
-            .optional_number(line.refunded.map(|amount| prices.decimal(amount)))
-            .optional_number(line.corrected.map(|amount| prices.decimal(amount)))
-            .text(line.warning.as_ref().map(|warning| &*warning.code))
-    }
+    const CSV_HEADER: &'static str = "cursor,time,kind,item_number,sku,quantity,on_hand_change,unit_price,previous_unit_price,currency,order,by,reason,locations,reference,\
+        day,channel,committed_change,owed_change,promised_change,line,kit,kit_quantity,refunded,corrected,warning";
 
     fn time_and_currency(&self) -> (&str, Option<&str>) {
         (&self.time, self.currency.as_deref())
@@ -155,9 +141,9 @@ impl Listed<9> for JournalEntry {
         self.lines.iter().map(row).collect()
     }
 
-    fn csv_rows(&self, prices: Prices) -> Vec<CsvRow> {
+    fn csv_rows(&self, prices: Prices, day: Option<&str>) -> Vec<CsvRow> {
         let row = |line: &JournalLine| {
-            CsvRow::default()
+            let row = CsvRow::default()
                 .text(&*self.cursor)
                 .text(&*self.time)
                 .text(&*self.kind)
@@ -173,6 +159,15 @@ impl Listed<9> for JournalEntry {
                 .text(self.reason.as_deref())
                 .text(locations(line).as_deref())
                 .text(self.reference.as_deref())
+                .text(day)
+                .text(self.channel.as_deref());
+            let row = changes(line).into_iter().fold(row, |row, (_, change)| row.number(change.unwrap_or(0)));
+            row.text(line.line.as_deref())
+                .optional_number(line.kit)
+                .optional_number(line.kit_quantity)
+                .optional_number(line.refunded.map(|amount| prices.decimal(amount)))
+                .optional_number(line.corrected.map(|amount| prices.decimal(amount)))
+                .text(line.warning.as_ref().map(|warning| &*warning.code))
         };
         self.lines.iter().map(row).collect()
     }

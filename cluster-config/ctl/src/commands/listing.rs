@@ -1,11 +1,12 @@
 //! Prints a list page by page: as a table, as JSON lines, or as CSV.
 
 use item_files::CsvRow;
-use jiff::{Timestamp, tz::TimeZone};
+use jiff::tz::TimeZone;
+use report_files::{Prices, orders::day_of};
 use serde::{Serialize, de::DeserializeOwned};
 use server_kit::table::{Align, Columns};
 
-use super::{Tools, lookup::Prices};
+use super::Tools;
 use crate::{
     failure::Failure,
     http::{StoreRequest, path_with},
@@ -22,20 +23,16 @@ pub type Query = Vec<(&'static str, Option<String>)>;
 pub trait Listed<const N: usize>: Serialize {
     /// The headings and alignments of the table's columns.
     const COLUMNS: [(&'static str, Align); N];
-    /// The comma-separated names of the CSV columns that come before the column `day`.
+    /// The comma-separated names of the CSV columns. Add new ones at the end, so that released columns keep their
+    /// positions.
     const CSV_HEADER: &'static str;
-    /// The names of the CSV columns after the column `day`, each preceded by a comma. Add new columns here, so that
-    /// released columns keep their positions.
-    const CSV_LATER: &'static str;
 
     /// Returns the record's creation time in RFC 3339, and the currency of its prices.
     fn time_and_currency(&self) -> (&str, Option<&str>);
     /// Returns the record's rows in the table.
     fn table_rows(&self, prices: Prices) -> Vec<[String; N]>;
-    /// Returns the record's CSV rows, with the cells of [`Listed::CSV_HEADER`].
-    fn csv_rows(&self, prices: Prices) -> Vec<CsvRow>;
-    /// Appends the cells of [`Listed::CSV_LATER`] to `row`, which is the record's CSV row with the given index.
-    fn csv_later(&self, at: usize, row: CsvRow, prices: Prices) -> CsvRow;
+    /// Returns the record's CSV rows. `day` is that of its creation, in the command's time zone.
+    fn csv_rows(&self, prices: Prices, day: Option<&str>) -> Vec<CsvRow>;
 }
 
 /// The state of a list that is printed page by page.
@@ -68,7 +65,7 @@ impl<const N: usize> Listing<N> {
 
     pub async fn print<T: Listed<N>>(&mut self, tools: &mut Tools, records: &[T]) -> Result<(), Failure> {
         if self.columns.is_none() && tools.out.format == Format::Csv {
-            tools.out.csv(CsvRow::header(&format!("{},day{}", T::CSV_HEADER, T::CSV_LATER)))?;
+            tools.out.csv(CsvRow::header(T::CSV_HEADER))?;
         }
         let columns = self.columns.get_or_insert_with(|| Columns::new(T::COLUMNS));
         self.count += records.len() as u64;
@@ -77,10 +74,7 @@ impl<const N: usize> Listing<N> {
             let mut records = records.iter();
             let prices = |record: &T| prices.of_record(record.time_and_currency().1);
             let csv_rows = |record: &T| {
-                let time = record.time_and_currency().0.parse::<Timestamp>().ok();
-                let day = time.map(|time| self.zone.to_datetime(time).date().to_string());
-                let rows = record.csv_rows(prices(record)).into_iter().enumerate();
-                rows.map(|(at, row)| record.csv_later(at, row.text(day.as_deref()), prices(record))).collect::<Vec<_>>()
+                record.csv_rows(prices(record), day_of(record.time_and_currency().0, &self.zone).as_deref())
             };
             match tools.out.format {
                 Format::Json => records.try_for_each(|record| tools.out.json(record))?,

@@ -1,15 +1,14 @@
 //! `buy`, and the printing of a single order.
 
 use http_api::json::{BasketLine, NewLine, NewOrder, Order, OrderLine, OrderState, Shipment, UnitsToShip};
-use item_files::CsvRow;
 use plain_text::shown;
+use report_files::{Prices, orders::state};
 use reqwest::Method;
 use server_kit::table::{Align, Columns};
 
 use super::{
     Tools, baskets,
     doubts::{self, Draft, Subject},
-    lookup::Prices,
     reported,
 };
 use crate::{
@@ -35,11 +34,6 @@ pub fn new_lines(words: &[SaleWord]) -> Result<Vec<NewLine>, Failure> {
         }
     });
     Ok(lines.collect())
-}
-
-/// Returns the state of an order, which the JSON type has as an optional field.
-pub fn state(order: &Order) -> OrderState {
-    order.state.unwrap_or(OrderState::Placed)
 }
 
 /// Runs `buy` without `--hold`: places a new order.
@@ -222,15 +216,4 @@ pub fn ordered_items(basket: &[BasketLine], lines: &[OrderLine]) -> String {
         return in_short(lines.iter().map(|line| (line.item_number, line.quantity)));
     }
     in_short(basket.iter().map(|line| (line.item_number, line.quantity)))
-}
-
-/// Appends the CSV cells from `item_number` to `currency` for one order line.
-pub fn with_line(row: CsvRow, line: &OrderLine, prices: Prices) -> CsvRow {
-    row.number(line.item_number)
-        .text(line.sku.as_deref())
-        .text(&*line.title)
-        .number(line.quantity)
-        .number(prices.decimal(line.unit_cost))
-        .number(prices.decimal(line.unit_cost.saturating_mul(line.quantity)))
-        .text(prices.code())
 }

@@ -1,21 +1,23 @@
 //! `stock`: prints the units on each shelf at the end of a day.
 
 use http_api::{
-    json::{Incompleteness, ShelfRow, StockReport},
+    json::{ShelfRow, StockReport},
     page::MAX_PAGE,
 };
 use item_files::CsvRow;
 use jiff::Timestamp;
+use report_files::{
+    Prices,
+    stock::{self, reason},
+};
 use server_kit::table::{Align, Columns};
 
-use super::{Tools, lookup::Prices};
+use super::Tools;
 use crate::{
     cli::PastStock,
     failure::Failure,
     output::{Format, note, percent_bar},
 };
-
-const CSV_HEADER: &str = "day,item_number,sku,title,options,location,on_shelf,committed,list_price,currency,incomplete";
 
 pub async fn past_stock(tools: &mut Tools, args: &PastStock) -> Result<(), Failure> {
     let report = read(tools, args).await?;
@@ -28,8 +30,8 @@ pub async fn past_stock(tools: &mut Tools, args: &PastStock) -> Result<(), Failu
         Format::Table => tools.out.line(format_args!("{caption}\n{}", table(&report, prices)))?,
         Format::Csv => {
             note(caption);
-            tools.out.csv(CsvRow::header(CSV_HEADER))?;
-            report.rows.iter().try_for_each(|row| tools.out.csv(csv_row(&report.day, row, prices)))?;
+            tools.out.csv(CsvRow::header(stock::HEADER))?;
+            stock::rows(&report).try_for_each(|row| tools.out.csv(row))?;
         }
     }
     tools.out.flush()?;
@@ -69,13 +71,6 @@ async fn read(tools: &Tools, args: &PastStock) -> Result<StockReport, Failure> {
     }
 }
 
-fn reason(row: &ShelfRow) -> Option<&'static str> {
-    row.incomplete.map(|reason| match reason {
-        Incompleteness::BeforeLevel11 => "before-level-11",
-        Incompleteness::Untracked => "untracked",
-    })
-}
-
 fn table(report: &StockReport, prices: Prices) -> String {
     let [item, on_shelf, committed, price] =
         ["ITEM", "ON SHELF", "COMMITTED", "LIST PRICE"].map(|heading| (heading, Align::Right));
@@ -94,21 +89,6 @@ fn table(report: &StockReport, prices: Prices) -> String {
     };
     let rows: Vec<_> = report.rows.iter().map(cells).collect();
     Columns::new([item, location, on_shelf, committed, price, sku, title]).part(&rows)
-}
-
-fn csv_row(day: &str, row: &ShelfRow, prices: Prices) -> CsvRow {
-    CsvRow::default()
-        .text(day)
-        .number(row.item_number)
-        .text(row.sku.as_deref())
-        .text(row.title.as_deref())
-        .options(&row.options.0)
-        .text(row.location.as_str())
-        .number(row.on_shelf)
-        .number(row.committed)
-        .optional_number(row.unit_cost.map(|cost| prices.decimal(cost)))
-        .text(prices.code())
-        .text(reason(row))
 }
 
 #[cfg(test)]

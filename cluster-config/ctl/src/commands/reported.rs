@@ -1,10 +1,14 @@
 //! Prints the lines of a sales channel's order that the order's table omits: lines without a matching item, returns
 //! from another sale, and lines that are kept from earlier versions of the order.
 
-use http_api::json::{Order, OrderState, ReportedLine};
+use http_api::json::{Order, ReportedLine};
 use plain_text::shown;
+use report_files::{
+    Prices,
+    orders::{paid_back, taken_back},
+};
 
-use super::{Tools, lookup::Prices};
+use super::Tools;
 use crate::failure::Failure;
 
 pub fn print(tools: &mut Tools, order: &Order, prices: Prices) -> Result<(), Failure> {
@@ -30,18 +34,6 @@ pub fn print(tools: &mut Tools, order: &Order, prices: Prices) -> Result<(), Fai
 /// Returns the lines of a sales channel's order that match no item in the store.
 pub fn unmatched(order: &Order) -> impl Iterator<Item = &ReportedLine> {
     lines(order).filter(|line| line.unmatched)
-}
-
-/// Returns the lines of a sales channel's order that return units from another sale. A cancelled order has none,
-/// because the cancellation undoes them.
-pub fn taken_back(order: &Order) -> impl Iterator<Item = &ReportedLine> {
-    let is_live = order.state != Some(OrderState::Cancelled);
-    lines(order).filter(move |line| is_live && !line.unmatched && line.taken_back.is_some())
-}
-
-/// Returns the amount, in minor units, that was paid back for a line that returns units from another sale.
-pub fn paid_back(line: &ReportedLine) -> u64 {
-    line.total.unwrap_or_else(|| line.unit_cost.unwrap_or(0).saturating_mul(line.taken_back.unwrap_or(0)))
 }
 
 fn lines(order: &Order) -> impl Iterator<Item = &ReportedLine> {

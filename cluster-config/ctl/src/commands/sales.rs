@@ -6,11 +6,14 @@ use http_api::{
     json::{SalesGrouping, SalesReport, SalesRow, SalesTotals},
     page::MAX_PAGE,
 };
-use item_files::CsvRow;
 use jiff::{Timestamp, civil::Time, tz::TimeZone};
+use report_files::{
+    Prices,
+    sales::{self, period_of},
+};
 use server_kit::table::{Align, Columns};
 
-use super::{Tools, listing::Query, lookup::Prices};
+use super::{Tools, listing::Query};
 use crate::{
     cli::Sales,
     failure::Failure,
@@ -23,7 +26,7 @@ pub async fn sales(tools: &mut Tools, args: &Sales) -> Result<(), Failure> {
     let prices = tools.prices().await;
     if tools.out.format == Format::Csv {
         note(caption(&first));
-        tools.out.csv(csv_header(&first))?;
+        tools.out.csv(sales::header(&first))?;
     }
     let mut reports = vec![first];
     for currency in others {
@@ -38,7 +41,7 @@ pub async fn sales(tools: &mut Tools, args: &Sales) -> Result<(), Failure> {
             Format::Table => {
                 tools.out.line(format_args!("{}{currency}\n{}", caption(report), table(report, prices)))?
             }
-            Format::Csv => csv_rows(report, prices).try_for_each(|row| tools.out.csv(row))?,
+            Format::Csv => sales::rows(report, prices, true).try_for_each(|row| tools.out.csv(row))?,
         }
     }
     Ok(())
@@ -150,10 +153,6 @@ fn table(report: &SalesReport, prices: Prices) -> String {
     }
 }
 
-fn period_of(row: &SalesRow) -> Option<&str> {
-    row.day.as_deref().or(row.month.as_deref())
-}
-
 fn cells(name: &str, sums: &SalesTotals, title: &str, prices: Prices) -> [String; 12] {
     [
         name.to_owned(),
@@ -181,50 +180,4 @@ fn table_without<const N: usize>(
     let shown: [usize; N] = shown.try_into().expect("N columns are left");
     let rows: Vec<_> = rows.iter().map(|row| shown.map(|at| row[at].clone())).collect();
     Columns::new(shown.map(|at| columns[at])).part(&rows)
-}
-
-fn csv_header(report: &SalesReport) -> CsvRow {
-    let (first, last) = match report.by {
-        SalesGrouping::Day => ("day", ""),
-        SalesGrouping::Month => ("month", ""),
-        SalesGrouping::Item => ("item_number,sku,title", ",options"),
-    };
-    CsvRow::header(&format!(
-        "{first},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency{last},\
-         refunded_amount,corrected_amount,discounted_amount,unmatched_amount"
-    ))
-}
-
-/// Returns the CSV rows of a sales report. There is no row for the total, because it would double the sum of each
-/// column.
-fn csv_rows(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow> {
-    let rows = report.rows.iter().map(move |row| {
-        let mut cells = match row.item_number {
-            Some(number) => CsvRow::default().number(number).text(row.sku.as_deref()).text(row.title.as_deref()),
-            None => CsvRow::default().text(period_of(row)),
-        };
-        for sum in [row.sold, row.returned, row.net] {
-            cells = cells.number(sum.units).number(prices.decimal(sum.amount));
-        }
-        let discounted = row.discounted.map_or(0, |discounts| discounts.amount);
-        let cells = cells.text(prices.code());
-        let cells = if row.item_number.is_some() { cells.options(&row.options.0) } else { cells };
-        cells
-            .number(prices.decimal(row.refunded.map_or(0, |refunds| refunds.amount)))
-            .number(prices.decimal(row.corrected.map_or(0, |corrections| corrections.amount)))
-            .number(prices.decimal(discounted))
-            .number(prices.decimal(row.unmatched.map_or(0, |lines| lines.amount)))
-    });
-    let unmatched = report.total.unmatched.filter(|_| report.by == SalesGrouping::Item);
-    rows.chain(unmatched.map(|lines| unmatched_row(lines.amount, prices)))
-}
-
-/// Returns the last CSV row of a report by item, for the amount that belongs to no item.
-fn unmatched_row(amount: i128, prices: Prices) -> CsvRow {
-    let zero = prices.decimal(0);
-    let mut cells = CsvRow::default().text(None).text(None).text("(lines that match no item)");
-    for _sum in ["sold", "returned", "net"] {
-        cells = cells.number(0).number(&zero);
-    }
-    cells.text(prices.code()).text(None).number(&zero).number(&zero).number(&zero).number(prices.decimal(amount))
 }

@@ -2,12 +2,12 @@
 
 use http_api::json::{ItemPage, OrderPage, Shop, ShopChange};
 use plain_text::shown;
+use report_files::Prices;
 use reqwest::Method;
 
 use super::{
     Tools,
     doubts::{self, Draft, Subject},
-    lookup::Prices,
     retention,
 };
 use crate::{

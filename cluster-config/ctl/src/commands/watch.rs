@@ -5,12 +5,13 @@ use std::{cell::Cell, io, pin::pin, time::Duration};
 
 use futures::StreamExt;
 use http_api::json::{Change, ItemWithdrawn, WatchChange, WithdrawnTag};
+use report_files::Prices;
 use serde::Serialize;
 use server_kit::table::{Align, Columns};
 use sse_stream::{Sse, SseByteStream};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{Tools, lookup::Prices};
+use super::Tools;
 use crate::{failure::Failure, output::note, problem::Problem};
 
 /// A stream that is silent for this long counts as broken, because front ends send something every second.

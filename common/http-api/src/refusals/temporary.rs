@@ -16,7 +16,8 @@ refusals! {
 
     UPGRADE_REQUIRED = 409 "upgrade-required" {
         operations: "WRITES listItems countItems listChangedItems previewImport exportItems listOrders getRetention \
-            previewErasure listHolds countHolds readJournal getSales getPastStock listWebhooks getWebhook",
+            previewErasure listHolds countHolds readJournal getSales getPastStock listWebhooks getWebhook \
+            exportOrders exportSales exportStock",
         meaning: "The request uses a feature that needs a finished [upgrade](../operations/upgrade.md#levels). Nothing \
             was done, and the key is still unused.",
         remedy: "Retry after the operator has run `catalogctl upgrade finish`.",
@@ -54,7 +55,7 @@ refusals! {
     }
 
     INDEX_NOT_READY = 503 "index-not-ready" {
-        operations: "listOrders eraseCustomer readJournal getSales",
+        operations: "listOrders eraseCustomer readJournal getSales exportOrders exportSales",
         meaning: "The query needs the [order indexes](sales.md#while-indexes-are-built), which are still being built. \
             `percent` is the progress.",
         remedy: "Retry. Sales are not affected.",

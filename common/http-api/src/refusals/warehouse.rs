@@ -11,7 +11,7 @@ refusals! {
     NO_SUCH_LOCATION = 404 "no-such-location" {
         operations: "listItems addItem countItems getItem withdrawItem changeItem exportItems getStock countStock \
             countStocks placeOrder returnUnits reportOrder buyHold getWaitingList openSale removeLocation \
-            transferUnits shipUnits reallocateUnits holdUnits getPastStock",
+            transferUnits shipUnits reallocateUnits holdUnits getPastStock exportStock",
         meaning: "No location has the code in `location`.",
         remedy: "`GET /v1/locations` lists the codes.",
         catalogctl: "there is no location {location}: see catalogctl location",

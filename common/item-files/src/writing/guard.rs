@@ -3,8 +3,6 @@
 //! A spreadsheet that splits a file at another separator than the file's own ignores the quotes around a text. So a
 //! cell can start inside the text, as `=1+1` does in `back door;=1+1`. The guard puts an apostrophe at each such start.
 //! It does so even if apostrophes are there already, so that removing one always gives the original text.
-//!
-//! The page's `csv-cells.js` has the same rule.
 
 use std::borrow::Cow;
 

@@ -37,7 +37,8 @@ use super::{
 const SLOW: Duration = Duration::from_millis(250);
 /// A request on one of the `FILE_ROUTES`, which transfer whole files, is logged as slow from this duration on.
 const SLOW_FILE: Duration = Duration::from_secs(30);
-const FILE_ROUTES: [&str; 2] = ["/v1/items:preview", "/v1/items:export"];
+const FILE_ROUTES: [&str; 5] =
+    ["/v1/items:preview", "/v1/items:export", "/v1/orders:export", "/v1/sales:export", "/v1/stock:export"];
 /// Routes that monitoring polls. They are never logged, because their 503 reports a state and is not a failure.
 const PROBE_ROUTES: [&str; 3] = ["/livez", "/readyz", "/metrics"];
 /// The route for a batch of orders. It responds with status 200 even if some of the orders failed.

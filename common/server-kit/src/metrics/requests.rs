@@ -18,7 +18,7 @@ use super::{Exposition, Histogram};
 /// The values of the metric label `method`. `other` covers all methods that are not listed.
 const METHODS: [&str; 7] = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "other"];
 /// The number of routes that can be recorded. Must cover all values of [`http_api::routes::Target::label`].
-const MAX_ROUTES: usize = 64;
+const MAX_ROUTES: usize = 96;
 const STATUSES: Range<u16> = 100..600;
 
 /// The request metrics of a server: for each HTTP method, one series per route, in order of first use.

@@ -5,8 +5,8 @@ import { hasShipments, money } from "../../shared/settings.js";
 import { locked, may } from "../store/access.js";
 import { withKey } from "../counter/line-form.js";
 import { newOrder } from "../counter/new-order.js";
-import { downloadOrders } from "./csv.js";
-import { ZONE, dateTime } from "../ui/format.js";
+import { download } from "../ui/download.js";
+import { ZONE, dateTime, daysAgo } from "../ui/format.js";
 import { byCode, itemFilter } from "../ui/item-search.js";
 import { Filters, PAGE_SIZE, pagedList } from "../ui/lists.js";
 import { locationFilter } from "../store/locations.js";
@@ -106,12 +106,18 @@ export function ordersPage(page) {
     noun: "order",
   });
   const filters = new Filters(page, list);
+  const downloadOrders = () => download("Download CSV", "Reading orders", {
+    name: `orders-${daysAgo(0)}`,
+    path: "/v1/orders:export",
+    query: async (signal) => ({ ...(await selection(signal)), zone: ZONE }),
+    done: "Downloaded the orders.",
+  });
   const date = { type: "date", max: "9999-12-31" };
   return [
     orderSearch(filters),
     titleBar(page.title("Orders"), actions(
       hasShipments() && link("Orders to ship", "pack"),
-      button("Download CSV", () => downloadOrders(selection)),
+      button("Download CSV", downloadOrders),
       may("buy") && withKey(button("New order", () => newOrder(), "primary")))),
     h("div", { class: "card" },
       filters.folded(

@@ -2,7 +2,6 @@
 
 import { count, h, isolated } from "../../shared/dom.js";
 import { money } from "../../shared/settings.js";
-import { partsOf } from "../../shared/sold.js";
 import { fullTitle, lineTitle } from "../../shared/variants.js";
 import { awaitsItems } from "./reported.js";
 import { badge, link, muted } from "../ui/widgets.js";
@@ -80,7 +79,8 @@ export const shortId = (id) => `…${id.slice(-8)}`;
 export const orderName = ({ id, channel, reference, reported }) => (reference?.trim() ? `${reported ? `${channel} ` : ""}${isolated(reference)}` : shortId(id));
 
 /**
- * @type {(order: import("../types.js").Order, query?: import("../page-types.js").Query, section?: string) => HTMLElement}
+ * @type {(order: import("../types.js").Order, query?: import("../page-types.js").Query, section?: string) =>
+ * HTMLElement}
  */
 export const orderLink = (order, query, section = "orders") => link(order.reference ? orderName(order) : h("code", {}, orderName(order)), `${section}/${order.id}`, query);
 
@@ -128,38 +128,4 @@ export function linesOf(order) {
     lines.set(line.item_number, { ...line, returned, quantity: line.quantity + (lines.get(line.item_number)?.quantity ?? 0) });
   }
   return [...lines.values()];
-}
-
-/** @type {(order: import("../types.js").Order, line: import("../../shared/sold.js").SoldLine) => OrderLine[]} */
-const rowsOfLine = (order, line) => partsOf(line).flatMap(({ item_number, returned = 0 }) => {
-  const rows = order.lines.filter((row) => row.line === line.id && row.item_number === item_number);
-  // Assume that the most expensive units come back first. The store works kit by kit, so only `returned_total` is
-  // exact.
-  rows.sort((a, b) => b.unit_cost - a.unit_cost);
-  return rows.map((row, index) => ({
-    ...row,
-    list_cost: line.parts ? undefined : line.list_cost,
-    returned: Math.min(row.quantity, Math.max(returned - unitsIn(rows.slice(0, index)), 0)),
-  }));
-});
-
-/**
- * Returns an order's lines with their returned units, with a separate line for each price of an item.
- * @type {(order: import("../types.js").Order) => OrderLine[]}
- */
-export function pricedLinesOf(order) {
-  if (order.basket) return order.basket.flatMap((line) => rowsOfLine(order, line));
-  if (!order.reported) return linesOf(order);
-  const left = new Map(order.returned?.map(({ item_number, quantity }) => [item_number, quantity]));
-  return order.reported.lines.flatMap(({ item_number, quantity, unit_cost = 0, shipped, returned, unmatched }) => {
-    const line = quantity > 0 && !unmatched && order.lines.find((one) => one.item_number === item_number);
-    if (!line) return [];
-    if (order.state !== "cancelled") return [{ ...line, quantity, unit_cost, returned }];
-    // Cancelling does not bring shipped units back. The channel's line lacks shipments that were recorded in the store,
-    // so cap the figure at the units that the order has as returned.
-    const ofItem = left.get(line.item_number) ?? 0;
-    const back = Math.min(returned + Math.max(quantity - Math.max(shipped, returned), 0), ofItem);
-    left.set(line.item_number, ofItem - back);
-    return [{ ...line, quantity, unit_cost, returned: back }];
-  });
 }

@@ -33,7 +33,7 @@ export const amountOf = ({ total, unit_cost, quantity, taken_back }) =>
  * Returns the lines of a channel's order that put units from a different sale back into stock.
  * @type {(order: Order) => ReportedLine[]}
  */
-export const takenBackLines = ({ reported, state }) =>
+const takenBackLines = ({ reported, state }) =>
   (reported?.lines ?? []).filter((line) => line.taken_back && !line.unmatched && state !== "cancelled");
 
 /** @type {(order: Order) => number} */

@@ -1,11 +1,11 @@
 //! Reads a report once, with its progress and a way to stop. Unlike a panel, a report does not refresh itself, because
-//! reading it can be long work for the store, and its file must have the figures that are on the screen.
+//! reading it can be long work for the store.
 
-import { h, many, setAttr, setText } from "../../shared/dom.js";
-import { saveCsv } from "../ui/files.js";
+import { h, setAttr, setText } from "../../shared/dom.js";
+import { download } from "../ui/download.js";
 import { isolateQuoted } from "../ui/format.js";
 import { Problem, get, retrying } from "../store/requests.js";
-import { actions, blank, button, titleBar, toast } from "../ui/widgets.js";
+import { actions, blank, button, titleBar } from "../ui/widgets.js";
 
 /** @typedef {import("../page-types.js").Child} Child */
 
@@ -21,8 +21,8 @@ import { actions, blank, button, titleBar, toast } from "../ui/widgets.js";
  * @typedef {object} Result
  * @property {string} title
  * @property {Child[]} content
- * @property {{name: string, header: string, rows: () => (string | number)[][]}} [file] the CSV file, with its cells
- *   already quoted
+ * @property {{name: string, path: string, query: import("../page-types.js").Query}} [file] where the store has the report
+ *   as a CSV file
  */
 
 /** Enough retries to outlast a leader election in the store. */
@@ -30,12 +30,8 @@ const RETRIES = 6;
 const INDEX_PAUSE_MS = 2000;
 
 /** @param {NonNullable<Result["file"]>} file */
-function download({ name, header, rows }) {
-  const lines = rows().map((cells) => `${cells.join(",")}\r\n`);
-  // Without a byte order mark, Excel does not read the file as UTF-8.
-  saveCsv(`${name}.csv`, [`\uFEFF${header}\r\n`, lines.join("")]);
-  toast(`Downloaded ${many(lines.length, "row")}.`);
-}
+const downloadFile = ({ query, ...file }) =>
+  download("Download CSV", "Reading the report", { ...file, query: () => query, done: "Downloaded the report." });
 
 export class Report {
   #status = h("p", { role: "status" });
@@ -104,7 +100,7 @@ export class Report {
 
   /** @param {Result} result */
   #show({ title, content, file }) {
-    const buttons = actions(button("Refresh", () => this.reload()), file && button("Download CSV", () => download(file), "primary"));
+    const buttons = actions(button("Refresh", () => this.reload()), file && button("Download CSV", () => downloadFile(file), "primary"));
     this.#draw(`${title} is ready.`, [titleBar(h("h2", {}, title), buttons), ...content]);
     this.page.onState("live");
   }

@@ -1,9 +1,7 @@
-//! The sales of any period by day, month or item, and their CSV file.
+//! The sales of any period by day, month or item.
 
 import { count, h, many } from "../../shared/dom.js";
-import { currency } from "../../shared/settings.js";
 import { channelFilter } from "../orders/channel-filter.js";
-import { amountCell, optionsCell, textCell } from "./csv-cells.js";
 import { ZONE, dateTime, daysAgo, localTime } from "../ui/format.js";
 import { Filters } from "../ui/lists.js";
 import { blank } from "../ui/widgets.js";
@@ -61,33 +59,6 @@ async function readSales(reading, query) {
 }
 
 /**
- * Returns the file that `catalogctl sales -o csv` would print. It has no row for the total, which would double each
- * column's sum.
- * @type {(report: SalesReport, name: string) => Result["file"]}
- */
-function fileOf(report, name) {
-  const { code, decimals } = currency(report.currency);
-  const isByItem = report.by === "item";
-  const header = `${isByItem ? "item_number,sku,title" : report.by},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,`
-    + `currency,${isByItem ? "options," : ""}refunded_amount,corrected_amount,discounted_amount,unmatched_amount`;
-  const none = { units: 0, amount: 0 };
-  const { unmatched } = report.total;
-  /** @type {import("../types.js").SalesRow[]} */
-  const rest = isByItem && unmatched
-    ? [{ title: "(lines that match no item)", sold: none, returned: none, net: none, unmatched }]
-    : [];
-  const rows = () => [...report.rows, ...rest].map((row) => [
-    ...(isByItem ? [row.item_number ?? "", textCell(row.sku), textCell(row.title)] : [row.day ?? row.month ?? ""]),
-    ...[row.sold, row.returned, row.net].flatMap(({ units, amount }) => [units, amountCell(amount, decimals)]),
-    code,
-    ...(isByItem ? [optionsCell(row.options)] : []),
-    ...[row.refunded, row.corrected, row.discounted, row.unmatched]
-      .map((sum) => amountCell(sum?.amount ?? 0, decimals)),
-  ]);
-  return { name, header, rows };
-}
-
-/**
  * Says how the report's amounts add up.
  * @type {(report: SalesReport) => string}
  */
@@ -103,7 +74,8 @@ async function readReport(page, reading, period) {
   const channel = page.query.channel?.toLowerCase();
   const kits = by === "item" ? page.query.kits : "";
   if (by === "day" && dayCount(period) > MAX_ROWS) return `A report by day covers at most ${count(MAX_ROWS)} days. Choose Month under By, or a shorter period.`;
-  const report = await readSales(reading, { from, to, zone: ZONE, by, channel, kits, currency: page.query.currency });
+  const query = { from, to, zone: ZONE, by, channel, kits, currency: page.query.currency };
+  const report = await readSales(reading, query);
   if (!report) return "New sales kept changing the report while its items were read. Choose a period that is over.";
 
   const { cutOff } = report;
@@ -116,7 +88,8 @@ async function readReport(page, reading, period) {
     "sales", periodFileName(period), cutOff && `until-${localTime(cutOff).replace(":", "")}`, `by-${by}`, kits === "whole" && "whole-kits", channel,
     report.other_currencies && report.currency,
   ];
-  const file = fileOf(report, name.filter(Boolean).join("-"));
+  const shown = { ...query, to: cutOff?.toISOString() ?? to, currency: report.other_currencies ? report.currency : query.currency };
+  const file = { name: name.filter(Boolean).join("-"), path: "/v1/sales:export", query: shown };
   if (!hasSales(report)) return { title, file, content: [...head, blank("No sales in this period.")] };
   const rows = longTable(`Sales by ${by}`, salesColumns(report, { from, to, channel }), report.rows, by === "item" ? itemWords : undefined);
   const chart = by !== "item" && report.rows.length > 1 && chartOf(report);

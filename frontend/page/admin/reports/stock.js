@@ -1,8 +1,7 @@
-//! The stock on each shelf at the end of a day, and its CSV file.
+//! The stock on each shelf at the end of a day.
 
 import { count, h, isolated, many } from "../../shared/dom.js";
-import { currency, money } from "../../shared/settings.js";
-import { amountCell, optionsCell, textCell } from "./csv-cells.js";
+import { money } from "../../shared/settings.js";
 import { ZONE, daysAgo } from "../ui/format.js";
 import { Filters } from "../ui/lists.js";
 import { locationFilter, locationName } from "../store/locations.js";
@@ -17,7 +16,6 @@ import { Report } from "./report.js";
 /** @typedef {import("../types.js").Location} Location */
 /** @typedef {import("./report.js").Reading} Reading */
 
-const HEADER = "day,item_number,sku,title,options,location,on_shelf,committed,list_price,currency,incomplete";
 const PAGE_SIZE = 1000;
 
 /**
@@ -38,16 +36,6 @@ async function readStock({ get, progress }, day, location) {
     if (page.percent < 100) progress(`Working out the stock of ${dateName(day)}: ${page.percent}% done`, page.percent);
     else progress(`Reading the stock of ${dateName(day)}: ${many(rows.length, "row")} so far`);
   }
-}
-
-/** @type {(report: StockReport, name: string) => import("./report.js").Result["file"]} */
-function fileOf(report, name) {
-  const { code, decimals } = report.currency ? currency(report.currency) : { code: "", decimals: 0 };
-  const rows = () => report.rows.map((row) => [
-    report.day, row.item_number, textCell(row.sku), textCell(row.title), optionsCell(row.options), textCell(row.location), row.on_shelf, row.committed,
-    row.unit_cost === undefined ? "" : amountCell(row.unit_cost, decimals), code, textCell(row.incomplete),
-  ]);
-  return { name, header: HEADER, rows };
 }
 
 /**
@@ -103,7 +91,8 @@ async function readReport(reading, { day, location }) {
   const title = `Stock ${isOver ? "at the end of" : "so far on"} ${dateName(report.day)}${where}`;
   const head = [h("p", { class: "muted" }, `The day ends at midnight in the time zone ${report.zone}.`), ...caveats(report)];
   if (location && !locations.some(({ code }) => code === location)) head.push(noLocation());
-  const file = fileOf(report, ["stock", report.day, !isOver && "so-far", location].filter(Boolean).join("-"));
+  const name = ["stock", report.day, !isOver && "so-far", location].filter(Boolean).join("-");
+  const file = { name, path: "/v1/stock:export", query: { day: report.day, zone: ZONE, location } };
   if (!rows.length) return { title, file, content: [...head, blank(report.incomplete ? "No stock is known for that day." : "Nothing was on the shelves.")] };
 
   const sum = (/** @type {"on_shelf" | "committed"} */ key) => rows.reduce((units, row) => units + row[key], 0);

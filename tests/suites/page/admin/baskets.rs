@@ -101,9 +101,12 @@ async fn a_basket_is_sold_returned_and_refunded_to_the_cent() {
 
     admin.visit("orders", "2 × Six-pack and 1 more").await;
     let rows = admin.download("Download CSV").await;
-    let columns = ["line", "kit", "quantity", "returned", "amount", "refunded"];
+    let columns = ["line", "kit", "quantity", "returned", "amount", "refunded", "kit_title", "kit_quantity"];
     let rows: Vec<String> = rows.iter().map(|row| columns.map(|name| row[name].as_str()).join(",")).collect();
-    assert_eq!(rows, ["1,8,9,7,25.83,5.00", "1,8,3,0,8.58,0.00", "1,8,2,1,0.00,0.00", "2,,3,1,9.57,0.00"]);
+    assert_eq!(
+        rows,
+        ["1,8,9,7,25.83,5.00,Six-pack,2", "1,8,3,0,8.58,,Six-pack,0", "2,,3,1,9.57,,,", "1,8,2,1,0.00,,Six-pack,0"]
+    );
     admin.visit("items/1", "Sold 15, 12 in kits").await;
     admin.sees(HISTORY, "Refunded €5.00 dented office 0 93").await;
     admin.picture("admin-kit-history.png", false).await;

@@ -30,6 +30,10 @@ async fn orders_are_found_returned_cancelled_and_downloaded() {
 
     let rows = admin.download("Download CSV").await;
     assert_eq!(rows.len(), 1002);
+    let printed = admin.cluster.ctl(&["orders", "--newest", "-o", "csv"]).await;
+    let printed: Vec<std::collections::HashMap<String, String>> =
+        csv::Reader::from_reader(printed.as_bytes()).deserialize().map(Result::unwrap).collect();
+    assert!(rows == printed, "{:?} is not {:?}", rows.first(), printed.first());
     let oldest = ["order", "customer", "note", "amount", "currency"].map(|column| rows[1001][column].as_str());
     assert_eq!(oldest, [id.as_str(), "'=1+1", "<i>Zoë</i>, \"gift\";'@wrap", "2.00", "EUR"]);
     admin.fill("item", "RPC").await;

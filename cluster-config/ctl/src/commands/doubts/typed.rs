@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use catalog_model::{MAX_NUMBER, v2::MAIN};
 use http_api::json::{BasketLine, Order};
 use plain_text::shown;
+use report_files::Prices;
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::{Draft, Stop, Subject};
 use crate::{
-    commands::{Tools, body, lookup::Prices},
+    commands::{Tools, body},
     failure::Failure,
     http::StoreRequest,
     output::note,

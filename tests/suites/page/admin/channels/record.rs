@@ -20,7 +20,10 @@ async fn report(admin: &Admin, channel: &str, order: &Value) -> String {
 async fn sums<const N: usize>(admin: &Admin, channel: &str, columns: [&str; N]) -> [u64; N] {
     admin.visit(&format!("orders?channel={channel}"), "1 order").await;
     let rows = admin.download("Download CSV").await;
-    columns.map(|column| rows.iter().map(|row| row[column].replace('.', "").parse::<u64>().unwrap()).sum())
+    columns.map(|column| {
+        let cells = rows.iter().map(|row| &row[column]).filter(|cell| !cell.is_empty());
+        cells.map(|cell| cell.replace('.', "").parse::<u64>().unwrap()).sum()
+    })
 }
 
 pub async fn amounts_add_up(admin: &Admin) {
