@@ -69,7 +69,7 @@ class Fork(unittest.TestCase):
     def store(self, urls: list[str], **options: Any) -> Store:
         if "http_client" not in options:
             options["ca"] = cluster.CA
-        store = Store(urls, token=cluster.TOKEN, timeout=NEVER, attempt_timeout=NEVER, **options)
+        store = Store(urls, token=cluster.TOKEN, timeout=NEVER, **{"attempt_timeout": NEVER, **options})
         self.addCleanup(store.close)
         return store
 
@@ -131,22 +131,22 @@ class Fork(unittest.TestCase):
             time.sleep(0.001)
         self.assertTrue(holds_in_child(lock.is_free), "the child would wait for ever")
 
-    def assert_fork_does_not_wait_for(self, url: str) -> None:
-        """The attempt at `url` would wait for an hour, far longer than the test may take."""
+    def assert_fork_outlasts_the_attempt_at(self, url: str) -> None:
+        """The call may take an hour, far longer than the test, so only its own timeout ends the attempt at `url`."""
         before = set(threading.enumerate())
-        store = self.store([url, *cluster.URLS])
+        store = self.store([url, *cluster.URLS], attempt_timeout=2)
         store.shop.get()
         self.assertTrue(holds_in_child(lambda: store.shop.get() is not None))
         self.assertEqual(set(threading.enumerate()) - before, set())
 
-    def test_an_attempt_that_waits_for_a_response_is_cancelled(self) -> None:
-        self.assert_fork_does_not_wait_for(f"http://127.0.0.1:{self.silent_server().getsockname()[1]}")
+    def test_an_attempt_that_waits_for_a_response_times_out(self) -> None:
+        self.assert_fork_outlasts_the_attempt_at(f"http://127.0.0.1:{self.silent_server().getsockname()[1]}")
 
-    def test_an_attempt_that_waits_in_a_handshake_is_cancelled(self) -> None:
-        self.assert_fork_does_not_wait_for(f"https://127.0.0.1:{self.silent_server().getsockname()[1]}")
+    def test_an_attempt_that_waits_in_a_handshake_times_out(self) -> None:
+        self.assert_fork_outlasts_the_attempt_at(f"https://127.0.0.1:{self.silent_server().getsockname()[1]}")
 
-    def test_an_attempt_that_waits_for_a_connection_is_cancelled(self) -> None:
+    def test_an_attempt_that_waits_for_a_connection_times_out(self) -> None:
         address = self.silent_server().getsockname()
         # This fills the backlog, so the kernel drops further requests to connect.
         with socket.create_connection(address):
-            self.assert_fork_does_not_wait_for(f"http://127.0.0.1:{address[1]}")
+            self.assert_fork_outlasts_the_attempt_at(f"http://127.0.0.1:{address[1]}")

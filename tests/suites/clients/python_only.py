@@ -144,16 +144,13 @@ class Python(unittest.TestCase):
         asyncio.run(buy())
         self.assertEqual(self.store.stock.get(self.sku).available, 30)
 
-    def test_an_abandoned_attempt_delays_neither_close_nor_fork_nor_exit(self) -> None:
+    def test_an_abandoned_attempt_delays_neither_close_nor_exit(self) -> None:
         with socket.create_server(("127.0.0.1", 0)) as silent:
             urls = [f"http://127.0.0.1:{silent.getsockname()[1]}", *cluster.URLS]
             program = f"""import os, catalog_store
 options = dict(token=os.environ.get("STORE_TOKEN"), ca={cluster.CA!r}, timeout=3600, attempt_timeout=3600)
 with catalog_store.Store({urls!r}, **options) as store:
-    store.shop.get()
-    child = os.fork()
-    store.shop.get()
-assert not child or os.wait()[1] == 0"""
+    store.shop.get()"""
             cluster.run(sys.executable, "-c", program)
 
     def test_a_call_works_when_no_thread_can_start(self) -> None:

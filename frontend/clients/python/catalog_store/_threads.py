@@ -2,7 +2,7 @@
 
 Before a fork, the process waits until the threads of finished calls have exited. A child process gets a copy of every
 lock, but not the thread that would release the lock. OpenSSL, the DNS resolver, Python's import system and the caller's
-hooks all have such locks. The wait is short, because the threads have been cancelled.
+hooks all have such locks. A losing attempt cannot be cancelled, so the wait can last until its timeout.
 """
 
 import contextvars
@@ -11,8 +11,6 @@ import os
 import threading
 import time
 from collections.abc import Callable
-
-from ._cancellation import Cancellation, current_cancellation
 
 # A thread is assumed to have exited this long after it returned, because its id may be reused by a new thread.
 EXIT_SECONDS = 10
@@ -29,7 +27,6 @@ class AttemptThread(threading.Thread):
         self._callers_context = contextvars.copy_context()
         self._callers_id = threading.get_native_id()
         self._returned_at = math.inf
-        self._cancellation = Cancellation()
 
     def run(self) -> None:
         work = self._work
@@ -37,18 +34,16 @@ class AttemptThread(threading.Thread):
         self._work = None
         assert work is not None
         try:
-            self._callers_context.run(current_cancellation.set, self._cancellation)
             self._callers_context.run(work)
         finally:
             self._callers_context = contextvars.Context()
             self._returned_at = time.monotonic()
 
     def abandon(self) -> None:
-        """Cancels this thread, and makes the next fork wait for its exit.
+        """Makes the next fork wait for this thread's exit.
 
         Call this method for every thread of a finished call, including the thread that produced the result.
         """
-        self._cancellation.cancel()
         _abandoned.difference_update([thread for thread in _abandoned.copy() if thread.is_gone()])
         _abandoned.add(self)
 
@@ -67,8 +62,6 @@ class AttemptThread(threading.Thread):
 
     def wait_until_gone(self) -> None:
         while not self.is_gone():
-            # Cancel repeatedly, because a shutdown has no effect on a socket that has not started to connect.
-            self._cancellation.cancel()
             time.sleep(POLL_SECONDS)
 
 

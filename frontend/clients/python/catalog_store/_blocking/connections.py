@@ -9,8 +9,6 @@ from contextlib import contextmanager
 
 import httpx
 
-from .._sockets import CancellableTransport
-
 
 class Connections:
     def __init__(self, token: str | None, ca: str | os.PathLike[str] | None, own: httpx.Client | None) -> None:
@@ -35,8 +33,7 @@ class Connections:
         pool = self._pool
         if pool is None or pool[0] != owner:
             limits = httpx.Limits(max_connections=None, max_keepalive_connections=32)
-            transport = CancellableTransport(verify=self._tls, limits=limits)
-            pool = self._pool = (owner, httpx.Client(transport=transport, trust_env=False))
+            pool = self._pool = (owner, httpx.Client(verify=self._tls, limits=limits, trust_env=False))
         return pool[1]
 
     @contextmanager
