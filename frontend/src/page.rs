@@ -25,9 +25,9 @@ const HEADERS: [(&str, &str); 4] = [
 ];
 
 macro_rules! files {
-    ($($name:literal),* $(,)?) => {
+    ($(($path:literal, $name:literal)),* $(,)?) => {
         /// The name and the content of each file of the web page.
-        const FILES: &[(&str, &str)] = &[$(($name, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/page/", $name)))),*];
+        const FILES: &[(&str, &str)] = &[$(($name, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/", $path)))),*];
     };
 }
 

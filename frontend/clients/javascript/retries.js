@@ -67,7 +67,15 @@ export class FrontEnds {
   }
 }
 
-/** @typedef {{timeout: number, attemptTimeout: number, signal?: AbortSignal}} Limits */
+/**
+ * The shop's web page also sets the last two, which are not options of `Store`.
+ * @typedef {object} Limits
+ * @property {number} timeout
+ * @property {number} attemptTimeout
+ * @property {AbortSignal} [signal]
+ * @property {() => boolean} [mayRetry] is asked after each failed attempt
+ * @property {boolean} [isRepeated] whether an earlier call with the same key may have taken effect
+ */
 
 /** Tracks the attempts (first request, retries and hedges) of one call. At most one attempt runs per front end. */
 export class Attempts {
@@ -98,7 +106,7 @@ export class Attempts {
     /** @type {Error | null} */
     this.refusal = null;
     this.mayHedge = frontEnds.hedging.delay < Infinity;
-    this.mayHaveHappened = false;
+    this.mayHaveHappened = Boolean(limits.isRepeated);
     this.end = this.backoff = 0;
     this.restart();
   }
@@ -239,7 +247,8 @@ export class Attempts {
     this.due = Math.max(now() + pause, this.notBefore);
     // Do not start an attempt just before the deadline: it would time out, and turn "nothing was done" into "outcome
     // unknown".
-    if (this.refusal || this.due + FIRST_PAUSE >= this.end) this.giveUp(`${this.url(attempt)}: ${why}`, cause);
+    const isTooLate = this.due + FIRST_PAUSE >= this.end;
+    if (this.refusal || isTooLate || this.limits.mayRetry?.() === false) this.giveUp(`${this.url(attempt)}: ${why}`, cause);
   }
 
   /** @param {Attempt} attempt */

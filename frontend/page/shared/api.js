@@ -1,56 +1,82 @@
 //! Requests to the front end. Each answer says where it came from.
+//!
+//! The JavaScript library sends and retries them, and decides whether a write may have happened. This module adds the
+//! token, and keeps the last response, of which the page shows more than the library returns.
 
+import { OutcomeUnknown, Refused, StoreError } from "../library/errors.js";
+import { FrontEnds } from "../library/retries.js";
+import { Transport } from "../library/transport.js";
+import { jsonObject } from "../library/wire.js";
 import { authorization, otherToken, wantsToken } from "./token.js";
 
 /** Time limit for an answer. The deadline of the servers is shorter. */
-const PATIENCE_MS = 15_000;
+const PATIENCE_SECONDS = 15;
 
 /**
- * Sends a request. Returns `{status, data, headers, source, revision}`. `source` says briefly where the answer came from.
+ * Sends a request. Returns `{status, data, headers, source, revision, isTransient, mayHaveHappened}`, and throws if no
+ * response arrives. `source` says briefly where the answer came from. After a transient failure, the request is sent
+ * again if `mayRetry(answer, seconds)` says so, with the seconds since the first failure.
  * A request that needs a token waits until the user has given one, unless it `isOptional`.
  */
 export async function ask(path, options = {}) {
   for (;;) {
     const sent = authorization();
-    const answer = await askOnce(path, sent, options);
+    const answer = await call(path, sent, options);
     if (!wantsToken(answer.data) || options.isOptional) return answer;
     await otherToken(sent, answer.data);
   }
 }
 
-/** An attempt was refused for lack of rights. `sent`: its authorization header. `problem`: the response. */
+/** An attempt was refused for lack of rights. `sent`: its authorization header. `problem`: the response's body. */
 export class TokenNeeded extends Error {
-  constructor(sent, problem) {
+  constructor(sent, { data, mayHaveHappened }) {
     super("a token is needed");
     this.sent = sent;
-    this.problem = problem;
+    this.problem = data;
+    this.mayHaveHappened = mayHaveHappened;
   }
 }
 
 /** As `ask`, but throws `TokenNeeded` instead of waiting. Writes use this: a token that comes later must not send them. */
 export async function tryOnce(path, options = {}) {
   const sent = authorization();
-  const answer = await askOnce(path, sent, options);
-  if (wantsToken(answer.data)) throw new TokenNeeded(sent, answer.data);
+  const answer = await call(path, sent, options);
+  if (wantsToken(answer.data)) throw new TokenNeeded(sent, answer);
   return answer;
 }
 
-async function askOnce(path, sent, { method = "GET", body, key, signal, minRevision }) {
-  const headers = { accept: "application/json", ...sent };
-  if (body) headers["content-type"] = "application/json";
-  if (key) headers["idempotency-key"] = key;
-  if (minRevision) headers["x-min-revision"] = minRevision;
-  const late = AbortSignal.timeout(PATIENCE_MS);
-  const response = await fetch(path, {
-    method,
-    headers,
-    body: body && JSON.stringify(body),
-    cache: "no-store",
-    signal: signal ? AbortSignal.any([signal, late]) : late,
+/** `file` is an upload, in place of a `body`. It may take any time. `isRepeated`: the key was sent before. */
+async function call(path, sent, { method = "GET", body, file, key, signal, minRevision, mayRetry, isRepeated }) {
+  let answer = null;
+  let failedAt;
+  const send = async (_url, request) => {
+    answer = null;
+    const headers = { accept: "application/json", ...Object.fromEntries(new Headers(request.headers)), ...sent };
+    if (minRevision) headers["x-min-revision"] = minRevision;
+    if (file) headers["content-type"] = "application/octet-stream";
+    const response = await fetch(path, { ...request, method, headers, body: file ?? request.body, cache: "no-store" });
+    const text = await response.text();
+    const { status, ok } = response;
+    answer = { status, data: jsonObject(text), headers: response.headers, ...origin(response.headers, method) };
+    return { status, ok, headers: response.headers, text: async () => text };
+  };
+  const transport = new Transport(new FrontEnds(location.origin, Infinity), send, {
+    timeout: Infinity,
+    attemptTimeout: file ? Infinity : PATIENCE_SECONDS,
+    signal,
+    isRepeated,
+    mayRetry: () => Boolean(mayRetry?.(answer, (performance.now() - (failedAt ??= performance.now())) / 1000)),
   });
-  const text = await response.text();
-  const data = text ? JSON.parse(text) : null;
-  return { status: response.status, data, headers: response.headers, ...origin(response.headers, method) };
+  const route = path.replace(/^\/v1/, "");
+  try {
+    await (method === "GET" ? transport.read(route) : transport.write(method, route, body, key ?? newKey()));
+    return answer;
+  } catch (error) {
+    // A good status that the library rejects comes from something else than the store, such as a network's login page.
+    if (!(error instanceof StoreError) || !answer || answer.status < 300) throw error;
+    const isTransient = !(error instanceof Refused || error.cause instanceof Refused);
+    return { ...answer, isTransient, mayHaveHappened: error instanceof OutcomeUnknown };
+  }
 }
 
 /** As `ask`, but throws an error for customers if the status is not 200. */

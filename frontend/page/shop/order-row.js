@@ -133,7 +133,7 @@ export class OrderRow {
     // A line's id can be any text, which a header cannot.
     const key = `${id}/${basket ? `line-${index}` : line.item_number}/${line.returned + 1}`;
     const body = { lines: [{ ...(basket ? { line: line.id } : { item_number: line.item_number }), quantity: 1 }] };
-    this.#send(() => tryOnce(`/v1/orders/${id}/returns`, { method: "POST", key, body }), `One ${noun()} was returned.`).catch(reportError);
+    this.#send((mayRetry) => tryOnce(`/v1/orders/${id}/returns`, { method: "POST", key, body, mayRetry }), `One ${noun()} was returned.`).catch(reportError);
   }
 
   /** Cancels the order, or returns the rest of it. With the key, a retry gets the first answer. */
@@ -141,7 +141,7 @@ export class OrderRow {
     const { id, returned } = this.order;
     const [path, body, done] = returned ? ["returns", {}, `All ${noun()}s of this order were returned.`] : ["cancel", undefined, "The order was cancelled."];
     const key = returned && `${id}/rest`;
-    this.#send(() => tryOnce(`/v1/orders/${id}/${path}`, { method: "POST", key, body }), done).catch(reportError);
+    this.#send((mayRetry) => tryOnce(`/v1/orders/${id}/${path}`, { method: "POST", key, body, mayRetry }), done).catch(reportError);
   }
 
   async #send(request, done) {

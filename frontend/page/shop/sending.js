@@ -1,7 +1,8 @@
 //! Repeats requests until the store has answered them for good.
 //!
-//! A 2xx or a 4xx is final for a key. A 408, 429, 503 or a lost connection is about one attempt only: an earlier
-//! attempt may have taken effect, or still may. So the page does not say what happened before the answer is final.
+//! A transient failure is about one attempt only: an earlier attempt may have taken effect, or still may. So the page
+//! does not say what happened before the answer is final. Work that outlives a tab is sent one attempt at a time,
+//! because another tab may take it over, or the customer may want something else by then.
 
 import { TokenNeeded } from "../shared/api.js";
 import { askForToken, onToken, tokenForClick } from "../shared/token.js";
@@ -30,11 +31,9 @@ export const isBarred = (data) => ["/problems/store-closed", "/problems/not-owne
 export async function settled(asking) {
   try {
     const answer = await asking;
-    const { status, data } = answer;
-    // This refusal is remembered under its key, unlike those of a busy server.
-    if (["/problems/too-many-holds", "/problems/too-many-places"].includes(data?.type)) return answer;
-    if (isBarred(data)) return answer;
-    return status >= 500 || status === 429 || status === 408 ? null : answer;
+    // These refusals are remembered under their key, unlike those of a busy server.
+    const isRemembered = ["/problems/too-many-holds", "/problems/too-many-places"].includes(answer.data?.type);
+    return answer.isTransient && !isRemembered ? null : answer;
   } catch (error) {
     if (error instanceof TokenNeeded) throw error;
     return null;
@@ -46,12 +45,13 @@ export async function settled(asking) {
  * declines to give a token.
  */
 export async function insist(request, onDelay) {
-  for (let failures = 1; ; failures += 1) {
+  const mayRetry = () => {
+    onDelay();
+    return true;
+  };
+  for (;;) {
     try {
-      const answer = await settled(request());
-      if (answer) return answer;
-      onDelay();
-      await sleep(pauseAfter(failures));
+      return await request(mayRetry);
     } catch (error) {
       if (!(error instanceof TokenNeeded)) throw error;
       if (!(await tokenForClick(error))) return null;

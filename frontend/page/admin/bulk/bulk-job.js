@@ -5,8 +5,7 @@
 //! and item numbers may refer to other items.
 
 import { newKey } from "../../shared/api.js";
-import { RETRIES } from "../store/job.js";
-import { Problem, get, retrying, unlessMissing } from "../store/requests.js";
+import { Problem, get, unlessMissing } from "../store/requests.js";
 import { RETRY_WITHIN_MS, attempt, isUncertain } from "../store/writes.js";
 
 /** @typedef {"cost" | "topic" | "on_sale" | "withdrawn"} Field */
@@ -24,6 +23,8 @@ import { RETRY_WITHIN_MS, attempt, isUncertain } from "../store/writes.js";
 
 export const STORAGE_KEY = "admin-bulk";
 const CHECK_STORE_MS = 2000;
+/** A row that still fails after this many checks of the store pauses the job. */
+const MAX_CHECKS = 5;
 /** A jump in the revision of more than this value indicates a restore. Ordinary writes cannot cause such a jump. */
 const RESTORE_JUMP = 1e9;
 
@@ -196,13 +197,26 @@ export class BulkJob {
     this.#save(direction, { next: index, refused, sentAt });
     const row = direction === "apply" ? this.plan.rows[index] : reversed(this.plan.rows[index]);
     const key = `${this.plan.id}.${direction}.${index}`;
-    const why = await retrying(RETRIES, async () => {
-      if (Math.abs(Date.now() - this.#checkedAt) > CHECK_STORE_MS) await this.checkStore();
-      if (this.isStale) throw new Problem({ status: 410, data: {} });
-      return sendRow(this.plan.field, row, key, sentAt);
-    });
+    const why = await this.#send(row, key, sentAt);
     // Save the progress only if no other tab has moved past this row in the meantime.
     if (this.#progress(direction).next === index) this.#save(direction, { next: index + 1, refused: why ? { ...refused, [index]: why } : refused });
+  }
+
+  /**
+   * Sends a row. Its retries pause whenever a check is due, so that none reaches a store that was restored meanwhile.
+   * @type {(row: Row, key: string, sentAt: number) => Promise<string>}
+   */
+  async #send(row, key, sentAt) {
+    const isChecked = () => Math.abs(Date.now() - this.#checkedAt) <= CHECK_STORE_MS;
+    for (let checks = 1; ; checks += 1) {
+      if (!isChecked()) await this.checkStore();
+      if (this.isStale) throw new Problem({ status: 410, data: {} });
+      try {
+        return await sendRow(this.plan.field, row, { key, sentAt, mayRetry: isChecked });
+      } catch (error) {
+        if (!(error instanceof Problem && error.isTransient) || checks === MAX_CHECKS) throw error;
+      }
+    }
   }
 
   /** @returns {number[]} the indexes of the rows that were changed, or may have been */
@@ -251,9 +265,9 @@ async function positionAfter(earlier) {
 
 /**
  * Sends the change for one item. Returns the reason if the item was left unchanged, and otherwise "".
- * @type {(field: Field, row: Row, key: string, sentAt: number) => Promise<string>}
+ * @type {(field: Field, row: Row, sending: {key: string, sentAt: number, mayRetry: () => boolean}) => Promise<string>}
  */
-async function sendRow(field, { number, revision, from, to, guard }, key, sentAt) {
+async function sendRow(field, { number, revision, from, to, guard }, { key, sentAt, mayRetry }) {
   const path = `/v1/items/${number}`;
   const read = async () => {
     const item = await get(path, { read: "linearizable" }).catch(unlessMissing);
@@ -268,7 +282,7 @@ async function sendRow(field, { number, revision, from, to, guard }, key, sentAt
   }
   const body = { [field]: to, if_unchanged: { [field]: from, ...(isRisky(to) && guard) } };
   try {
-    await attempt(field === "withdrawn" ? { method: "DELETE", path } : { method: "PATCH", path, body }, key);
+    await attempt(field === "withdrawn" ? { method: "DELETE", path } : { method: "PATCH", path, body }, key, mayRetry);
     return "";
   } catch (error) {
     if (!(error instanceof Problem)) throw error;

@@ -4,9 +4,9 @@ import { newKey } from "../../shared/api.js";
 import { count, h, many } from "../../shared/dom.js";
 import { may } from "../store/access.js";
 import { openForm } from "../ui/dialogs.js";
-import { RETRIES, showProgress } from "../store/job.js";
+import { patiently, showProgress } from "../store/job.js";
 import { Panel } from "../store/live.js";
-import { get, retrying } from "../store/requests.js";
+import { get } from "../store/requests.js";
 import { button, card, link, muted, table } from "../ui/widgets.js";
 import { attempt } from "../store/writes.js";
 
@@ -33,7 +33,7 @@ function release({ by, holds, places }) {
       return { total, left: total - done, isDone: after === null };
     },
     sendNext: async () => {
-      const step = await retrying(RETRIES, () => attempt({ method: "POST", path: "/v1/holds:release", body: { by, after } }, key));
+      const step = await attempt({ method: "POST", path: "/v1/holds:release", body: { by, after } }, key, patiently);
       released.holds += step.holds;
       released.places += step.places;
       after = step.next;

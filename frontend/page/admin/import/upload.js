@@ -1,9 +1,8 @@
 //! A chosen file with the user's choices for it. Fetches its previews, and starts from a remembered reading.
 
 import { may } from "../store/access.js";
-import { transfer } from "../ui/files.js";
 import { loadLocations, locationChoices } from "../store/locations.js";
-import { Problem, retrying } from "../store/requests.js";
+import { Problem, load } from "../store/requests.js";
 import { apply, forget, keyOf, memoryOf, recall, remember } from "./memory.js";
 import { ImportOptions } from "./options.js";
 import { Reading } from "./reading.js";
@@ -12,7 +11,6 @@ import { Reading } from "./reading.js";
 /** @typedef {{query: string, preview: Preview}} Answer a preview, and the choices that it was made with */
 
 const MAX_FILE_MIB = 32;
-const RETRIES = 2;
 /** A preview can change the query, by adding or removing a column. This bounds the previews that follow from that. */
 const MAX_ROUNDS = 4;
 
@@ -54,11 +52,10 @@ export class Upload {
     const { file, options } = this;
     if (file.size > MAX_FILE_MIB * 2 ** 20) throw refusal(`the file has more than ${MAX_FILE_MIB} MiB. Split it, or use “catalogctl import”`);
     const body = await file.arrayBuffer().catch(() => Promise.reject(refusal("the file was changed or moved: choose it again")));
-    const locations = locationChoices(await retrying(RETRIES, () => loadLocations(may("browse"), signal)));
+    const locations = locationChoices(await loadLocations(may("browse"), signal));
     /** @type {(query: string) => Promise<Answer>} */
     const ask = async (query) => {
-      const preview = await retrying(RETRIES, () => transfer(`/v1/items:preview?${query}`, { method: "POST", body, signal }, (response) => response.json()));
-      signal.throwIfAborted();
+      const preview = await load(`/v1/items:preview?${query}`, { method: "POST", file: body, signal });
       return { query, preview };
     };
     signal.throwIfAborted();

@@ -9,14 +9,14 @@ import { link } from "../ui/widgets.js";
 import { kitsIn, parcelsBefore, rowsOfKit } from "./kit-rows.js";
 import { UNIT_COLUMNS, itemCell, paperPage, paperTable, tickBox } from "./paper.js";
 import { Shelves, dueAt, lineOf, sourcesOf, unmatchedOf, without } from "./parcels.js";
-import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries, withUnmatchedLines } from "./queue.js";
+import { describeScope, itemsOf, oldestToShip, scopeOf, withUnmatchedLines } from "./queue.js";
 
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {{order: Order, quantity: number, missing?: number}} Need */
 /**
  * A row of the pick list. `quantity` counts only the units that are on the shelf.
- * @typedef {import("../../shared/variants.js").Named & {location?: string, quantity: number, missing?: number, shortage?:
- *   string, needs: Need[]}} Pick
+ * @typedef {import("../../shared/variants.js").Named & {location?: string, quantity: number, missing?: number,
+ * shortage?: string, needs: Need[]}} Pick
  */
 
 const MAX_ORDERS = 5000;
@@ -94,7 +94,7 @@ export function pickListPage(page) {
   const scope = scopeOf(page.query);
   return paperPage(page, "Pick list", link("Back to the list", "pack", scope), async () => {
     const [locations, { orders, hasMore }, unmatched] = await Promise.all([
-      withRetries(() => loadLocations(true, signal)), oldestToShip(scope, MAX_ORDERS, signal), withUnmatchedLines(scope, signal),
+      loadLocations(true, signal), oldestToShip(scope, MAX_ORDERS, signal), withUnmatchedLines(scope, signal),
     ]);
     if (orders.length + unmatched.length === 0) return { sheets: [], remarks: [`No orders to ship${describeScope(scope, locations)}.`] };
     const shelves = new Shelves(await itemsOf(orders, signal));

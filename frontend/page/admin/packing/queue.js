@@ -3,7 +3,7 @@
 import { isolated } from "../../shared/dom.js";
 import { getItems, itemFilter } from "../ui/item-search.js";
 import { locationName } from "../store/locations.js";
-import { getRows, retrying } from "../store/requests.js";
+import { getRows } from "../store/requests.js";
 import { dueAt, unmatchedOf } from "./parcels.js";
 
 /** @typedef {import("../types.js").Order} Order */
@@ -16,11 +16,6 @@ import { dueAt, unmatchedOf } from "./parcels.js";
 const PAGE_SIZE = 1000;
 /** Limits the item numbers per request, so that the URL is short enough for any proxy. */
 const ITEMS_PER_REQUEST = 200;
-/** Enough retries to outlast a leader election in the store. */
-const RETRIES = 3;
-
-/** @type {<T>(read: () => Promise<T>) => Promise<T>} */
-export const withRetries = (read) => retrying(RETRIES, read);
 
 /** @type {(query: Record<string, string>) => Scope} */
 export const scopeOf = ({ location, channel, item, ready }) => ({ location, channel, item, ready });
@@ -44,7 +39,7 @@ export const toShipFilter = async ({ location, channel, item, ready }, signal) =
 
 /** @type {(scope: Scope, most: number, signal: AbortSignal) => Promise<{orders: Order[], hasMore: boolean}>} */
 export async function oldestToShip(scope, most, signal) {
-  const filter = await withRetries(() => toShipFilter(scope, signal));
+  const filter = await toShipFilter(scope, signal);
   /** @type {Order[]} */
   const orders = [];
   /** @type {string | null} */
@@ -53,7 +48,7 @@ export async function oldestToShip(scope, most, signal) {
     // Read one order more than needed, because a cursor does not prove that more orders exist.
     /** @type {Query & {limit: number}} */
     const query = { ...filter, after, limit: Math.min(PAGE_SIZE, most + 1 - orders.length) };
-    const { rows, next } = await withRetries(() => getRows("orders", query, signal));
+    const { rows, next } = await getRows("orders", query, signal);
     orders.push(...rows);
     after = next;
   } while (after && orders.length <= most);
@@ -85,7 +80,7 @@ export async function skipsWaiting(scope, signal) {
 export async function withUnmatchedLines({ channel, item }, signal) {
   if (item) return [];
   const query = { unmatched: true, channel: channel?.toLowerCase(), order: "newest", limit: PAGE_SIZE };
-  const { rows } = await withRetries(() => getRows("orders", query, signal));
+  const { rows } = await getRows("orders", query, signal);
   return rows.filter((order) => unmatchedOf(order).length > 0).reverse();
 }
 
@@ -98,7 +93,7 @@ export async function itemsOf(orders, signal) {
   const items = [];
   for (let start = 0; start < all.length; start += ITEMS_PER_REQUEST) {
     const numbers = all.slice(start, start + ITEMS_PER_REQUEST).join(",");
-    items.push(...(await withRetries(() => getItems({ numbers, attributes: "false", limit: ITEMS_PER_REQUEST }, signal))).rows);
+    items.push(...(await getItems({ numbers, attributes: "false", limit: ITEMS_PER_REQUEST }, signal)).rows);
   }
   return items;
 }

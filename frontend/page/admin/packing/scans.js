@@ -4,7 +4,6 @@ import { byNumber, suffixIn } from "../orders/order-numbers.js";
 import { orderName } from "../orders/purchases.js";
 import { get, getRows, unlessMissing } from "../store/requests.js";
 import { findByCode } from "../scan/lookup.js";
-import { withRetries } from "./queue.js";
 
 /** @typedef {import("../types.js").Order} Order */
 
@@ -29,9 +28,9 @@ async function ordersWith(code, signal) {
  */
 export async function identify(code, signal) {
   const [orders, { items }, { rows: labelled }] = await Promise.all([
-    withRetries(() => ordersWith(code, signal)),
+    ordersWith(code, signal),
     findByCode(code),
-    withRetries(() => getRows("orders", { shipment_reference: code, limit: 1 }, signal)),
+    getRows("orders", { shipment_reference: code, limit: 1 }, signal),
   ]);
   return { orders, items, labelled };
 }

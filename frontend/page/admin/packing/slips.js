@@ -11,7 +11,7 @@ import { link } from "../ui/widgets.js";
 import { parcelsBefore, rowsUnderKits } from "./kit-rows.js";
 import { UNIT_COLUMNS, paperPage, paperTable, tickBox } from "./paper.js";
 import { Shelves, dueAt, lineOf, sourcesOf, unmatchedOf, without } from "./parcels.js";
-import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries } from "./queue.js";
+import { describeScope, itemsOf, oldestToShip, scopeOf } from "./queue.js";
 
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../types.js").Location} Location */
@@ -105,14 +105,14 @@ export function slipsPage(page) {
       return { parcels: await parcelsToShip(orders, scope.location, signal), remark };
     }
     /** @type {Order | null} */
-    const order = await withRetries(() => get(`/v1/${path}`, {}, signal)).catch(unlessMissing);
+    const order = await get(`/v1/${path}`, {}, signal).catch(unlessMissing);
     if (!order) return { parcels: [], remark: "There is no order with this id." };
     const parcels = await parcelsOf(order, query, signal);
     const reason = order.state === "cancelled" || order.state === "returned" ? `is ${order.state}` : `has no such parcel${describeScope(scope, locations)}`;
     return { parcels, remark: !parcels.length && `Order ${orderName(order)} ${reason}, so it has no packing slip.` };
   };
   return paperPage(page, query.order ? "Packing slip" : "Packing slips", back, async () => {
-    const locations = await withRetries(() => loadLocations(true, signal));
+    const locations = await loadLocations(true, signal);
     const { parcels, remark } = await find(locations);
     const empty = parcels.filter((parcel) => !hasContent(parcel))
       .map(({ order, location }) => `${orderName(order)}${location && locations.length ? ` at ${isolated(locationName(locations, location))}` : ""}`);

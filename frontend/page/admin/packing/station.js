@@ -18,7 +18,7 @@ import { Unconfirmed, send } from "../store/writes.js";
 import { ParcelForm } from "./parcel-form.js";
 import { dueAt, packingState, sourcesOf } from "./parcels.js";
 import { isProductCode } from "./product-codes.js";
-import { describeScope, itemsOf, oldestToPack, scopeOf, skipsWaiting, withRetries } from "./queue.js";
+import { describeScope, itemsOf, oldestToPack, scopeOf, skipsWaiting } from "./queue.js";
 import { ScanField } from "./scan-field.js";
 import { identify } from "./scans.js";
 import { slip } from "./slips.js";
@@ -91,7 +91,7 @@ export class Station {
     // Focus the scan field in a microtask, because the router first focuses the page's heading.
     queueMicrotask(() => this.#field.focus());
     this.#inTurn(async () => {
-      this.#locations = await withRetries(() => loadLocations(true, page.signal));
+      this.#locations = await loadLocations(true, page.signal);
       if (id !== "next") return this.#open(await this.#read(id));
       if (!page.query.number) return this.#next();
       this.#show(null, h("p", { class: "card blank" }, "Scan or type an order’s number, or go on to the oldest order."));
@@ -160,7 +160,7 @@ export class Station {
    * @type {(id: string) => Promise<Order>}
    */
   async #read(id) {
-    const order = await withRetries(() => get(`/v1/orders/${encodeURIComponent(id)}`, { read: "linearizable" }, this.page.signal)).catch(unlessMissing);
+    const order = await get(`/v1/orders/${encodeURIComponent(id)}`, { read: "linearizable" }, this.page.signal).catch(unlessMissing);
     return order ?? invalid("There is no order with this id. Check the id, or choose another order.");
   }
 

@@ -4,7 +4,7 @@
 import { h, setAttr, setText } from "../../shared/dom.js";
 import { download } from "../ui/download.js";
 import { isolateQuoted } from "../ui/format.js";
-import { Problem, get, retrying } from "../store/requests.js";
+import { Problem, get } from "../store/requests.js";
 import { actions, blank, button, titleBar } from "../ui/widgets.js";
 
 /** @typedef {import("../page-types.js").Child} Child */
@@ -21,12 +21,12 @@ import { actions, blank, button, titleBar } from "../ui/widgets.js";
  * @typedef {object} Result
  * @property {string} title
  * @property {Child[]} content
- * @property {{name: string, path: string, query: import("../page-types.js").Query}} [file] where the store has the report
- *   as a CSV file
+ * @property {{name: string, path: string, query: import("../page-types.js").Query}} [file] where the store has the
+ * report as a CSV file
  */
 
-/** Enough retries to outlast a leader election in the store. */
-const RETRIES = 6;
+/** Long enough to outlast a leader election in the store. */
+const RETRY_SECONDS = 15;
 const INDEX_PAUSE_MS = 2000;
 
 /** @param {NonNullable<Result["file"]>} file */
@@ -87,7 +87,7 @@ export class Report {
     const patiently = async (path, query) => {
       for (;;) {
         try {
-          return await get(path, query, signal);
+          return await get(path, query, signal, RETRY_SECONDS);
         } catch (error) {
           if (!(error instanceof Problem && error.code === "index-not-ready")) throw error;
           progress(error.message, error.facts.percent);
@@ -95,7 +95,7 @@ export class Report {
         }
       }
     };
-    return { progress, get: (path, query) => retrying(RETRIES, () => patiently(path, query)) };
+    return { progress, get: patiently };
   }
 
   /** @param {Result} result */

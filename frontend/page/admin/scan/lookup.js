@@ -4,13 +4,12 @@ import { partsText } from "../../shared/sold.js";
 import { fullTitle } from "../../shared/variants.js";
 import { may } from "../store/access.js";
 import { distinct, getItems, numberIn, queriesFor } from "../ui/item-search.js";
-import { Problem, get, getLatestStock, retrying, unlessMissing } from "../store/requests.js";
+import { Problem, get, getLatestStock, unlessMissing } from "../store/requests.js";
 import { recorded } from "./units.js";
 
 /** @typedef {import("../types.js").Item} Item */
 /** @typedef {{items: Item[], revision: number}} Found */
 
-const RETRIES = 3;
 /** Limits the item numbers per request, to keep the URL short. */
 const NUMBERS_PER_READ = 200;
 /** Reads are linearizable, because cached stock can be a second old and miss a sale. */
@@ -18,7 +17,7 @@ const LATEST = { read: "linearizable", attributes: "false", limit: NUMBERS_PER_R
 
 /** @type {(query: import("../page-types.js").Query) => Promise<Found>} */
 async function list(query) {
-  const { rows, revision = 0 } = await retrying(RETRIES, () => getItems({ ...LATEST, ...query }));
+  const { rows, revision = 0 } = await getItems({ ...LATEST, ...query });
   return { items: rows, revision };
 }
 
@@ -28,8 +27,8 @@ async function list(query) {
  */
 async function hidden(name) {
   if (may("read")) return [];
-  const item = await retrying(RETRIES, () => get(`/v1/items/${name}`)).catch(unlessMissing);
-  const stock = item && (await retrying(RETRIES, () => getLatestStock(item.item_number)).catch(unlessMissing));
+  const item = await get(`/v1/items/${name}`).catch(unlessMissing);
+  const stock = item && (await getLatestStock(item.item_number).catch(unlessMissing));
   return stock ? [{ ...item, ...stock, quantity: stock.available }] : [];
 }
 

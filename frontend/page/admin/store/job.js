@@ -5,7 +5,7 @@ import { newKey } from "../../shared/api.js";
 import { count, h, setText } from "../../shared/dom.js";
 import { openDialog } from "../ui/dialogs.js";
 import { refreshPanels } from "./live.js";
-import { Problem, retrying } from "./requests.js";
+import { Problem } from "./requests.js";
 import { actions, button, toast } from "../ui/widgets.js";
 import { RETRY_WITHIN_MS, attempt, isUncertain } from "./writes.js";
 
@@ -20,7 +20,8 @@ import { RETRY_WITHIN_MS, attempt, isUncertain } from "./writes.js";
  * @property {(tookMs: number) => void} [onDone]
  */
 
-export const RETRIES = 5;
+/** @type {import("./writes.js").MayRetry} A job retries for longer than a form, because nobody may be watching it. */
+export const patiently = (_, seconds) => seconds < 8;
 
 /**
  * @typedef {object} Report
@@ -59,7 +60,7 @@ export function runJob({ steps, ...report }) {
     const key = (step.key ??= newKey());
     try {
       const sent = performance.now();
-      await retrying(RETRIES, () => attempt(step.write, key));
+      await attempt(step.write, key, patiently);
       step.onDone?.(performance.now() - sent);
       steps.shift();
     } catch (error) {

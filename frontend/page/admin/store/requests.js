@@ -3,6 +3,7 @@
 import { ask } from "../../shared/api.js";
 
 /** @typedef {import("../page-types.js").Query} Query */
+/** @typedef {{status: number, data: any, isTransient?: boolean, mayHaveHappened?: boolean}} Answer */
 
 /**
  * How long reads demand the revision of this tab's last write. Behind a load balancer, another front end may lag
@@ -10,9 +11,10 @@ import { ask } from "../../shared/api.js";
  */
 const READ_OWN_WRITE_MS = 5000;
 const MAX_PAGE = 1000;
-/** The pause after a rate-limit error. A token's rate limit is counted per second. */
-const RATE_PAUSE_MS = 1000;
-const RATE_RETRIES = 5;
+/** For how many seconds a read is retried. A panel shows the failure after that, and then tries again by itself. */
+const RETRY_SECONDS = 2;
+/** The same after a rate-limit error, because a page that restarted all its reads would exceed the limit again. */
+const RATE_RETRY_SECONDS = 5;
 let lastWrite = { revision: 0, at: 0 };
 
 /** @type {Record<string, (facts: any) => string>} */
@@ -36,7 +38,7 @@ const MESSAGES = {
 
 /** A failed request, with a message for the user. */
 export class Problem extends Error {
-  /** @param {{status: number, data: any} | null} answer the response, or `null` if none arrived */
+  /** @param {Answer | null} answer the response, or `null` if none arrived */
   constructor(answer) {
     super();
     this.status = answer?.status ?? 0;
@@ -44,7 +46,9 @@ export class Problem extends Error {
     /** @type {Record<string, any> | undefined} The body of a refused write, with the user's answers. */
     this.sent = undefined;
     this.code = String(this.facts.type ?? "").replace("/problems/", "");
-    this.isTransient = [0, 408, 429].includes(this.status) || (this.status >= 500 && this.code !== "store-closed");
+    this.isTransient = !answer || Boolean(answer.isTransient);
+    /** Of a write: whether this or an earlier attempt may have taken effect. */
+    this.mayHaveHappened = !answer || Boolean(answer.mayHaveHappened);
     this.message = MESSAGES[this.code]?.(this.facts) ?? this.#describe();
   }
 
@@ -68,20 +72,30 @@ export function readFrom(revision) {
 }
 
 /**
- * Sends a GET request, and throws a `Problem` unless the status is 200. A rate-limited request is retried here, because
- * a page that restarted all its reads would exceed the limit again.
- * @type {(path: string, query?: Query, signal?: AbortSignal) => Promise<any>}
+ * Sends a GET request, with retries for `patience` seconds, and throws a `Problem` unless the status is 200.
+ * @type {(path: string, query?: Query, signal?: AbortSignal, patience?: number) => Promise<any>}
  */
-export async function get(path, query = {}, signal = undefined) {
+export function get(path, query = {}, signal = undefined, patience = RETRY_SECONDS) {
   const minRevision = performance.now() - lastWrite.at < READ_OWN_WRITE_MS ? lastWrite.revision : 0;
-  for (let retries = 0; ; retries += 1) {
-    const answer = await ask(withQuery(path, query), { signal, minRevision, isOptional: true }).catch(() => null);
-    if (signal?.aborted) throw signal.reason;
-    if (answer?.status === 200) return answer.data;
-    const problem = new Problem(answer);
-    if (problem.code !== "rate-exceeded" || retries === RATE_RETRIES) throw problem;
-    await new Promise((resolve) => setTimeout(resolve, RATE_PAUSE_MS));
-  }
+  return load(withQuery(path, query), { signal, minRevision }, patience);
+}
+
+/**
+ * Sends a request that changes nothing, and returns the body of its response.
+ * @type {(path: string, options: {method?: string, file?: ArrayBuffer, signal?: AbortSignal, minRevision?: number},
+ * patience?: number) => Promise<any>}
+ */
+export async function load(path, options, patience = RETRY_SECONDS) {
+  /** @type {(answer: Answer | null, seconds: number) => boolean} */
+  const mayRetry = (answer, seconds) => {
+    const { code } = new Problem(answer);
+    // Indexing takes long, and its refusal has the progress to show.
+    return code !== "index-not-ready" && seconds < Math.max(patience, code === "rate-exceeded" ? RATE_RETRY_SECONDS : 0);
+  };
+  const answer = await ask(path, { ...options, mayRetry, isOptional: true }).catch(() => null);
+  options.signal?.throwIfAborted();
+  if (answer?.status !== 200) throw new Problem(answer);
+  return answer.data;
 }
 
 /** @type {(number: number | string, signal?: AbortSignal) => Promise<any>} */
@@ -117,23 +131,5 @@ export async function getRows(list, query, signal) {
     const next = page.more === false ? null : page.next;
     if (!next || rows.length >= query.limit) return { rows, next, revision: page.revision };
     after = next;
-  }
-}
-
-/**
- * Repeats `attempt` after transient problems, with growing pauses.
- * @template T
- * @param {number} retries
- * @param {() => Promise<T>} attempt
- * @returns {Promise<T>}
- */
-export async function retrying(retries, attempt) {
-  for (let failures = 0; ; failures += 1) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (!(error instanceof Problem && error.isTransient) || failures === retries) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 250 * 2 ** failures));
-    }
   }
 }

@@ -3,15 +3,13 @@
 import { count, h, isolated, topicName } from "../../shared/dom.js";
 import { may } from "./access.js";
 import { MAX_BYTES, textField } from "../ui/fields.js";
-import { get, retrying } from "./requests.js";
-
-const RETRIES = 4;
+import { get } from "./requests.js";
 
 /**
  * Reads the topics with their item counts. Errors give an empty list, because the topics are only suggestions.
  * @returns {Promise<{topic: string, total: number}[]>}
  */
-const loadTopics = () => retrying(RETRIES, () => get("/v1/items:summary", { on_sale: may("read") && "any" })).then(({ topics }) => topics, () => []);
+const loadTopics = () => get("/v1/items:summary", { on_sale: may("read") && "any" }).then(({ topics }) => topics, () => []);
 
 /**
  * Creates the category field, which suggests the existing topics and also accepts a new topic.

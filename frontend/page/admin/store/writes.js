@@ -10,11 +10,12 @@ import { patch, refreshPanels } from "./live.js";
 import { warningsOfWrite } from "../orders/order-warnings.js";
 import { openQuestion } from "../questions/dialog.js";
 import { QUESTIONS } from "../questions/table.js";
-import { Problem, readFrom, retrying } from "./requests.js";
+import { Problem, readFrom } from "./requests.js";
 import { showWarnings, warningsOfWithdrawal } from "./warnings.js";
 import { button, toast } from "../ui/widgets.js";
 
 /** @typedef {{method: string, path: string, body?: Record<string, any>}} Request */
+/** @typedef {(answer: unknown, seconds: number) => boolean} MayRetry gets the seconds since the first failure */
 /** @typedef {{code: string, facts: Record<string, any>}} Doubt */
 
 /**
@@ -40,9 +41,10 @@ const STORAGE_KEY = "admin-writes";
  * How long a write may be retried. The store keeps idempotency keys for 24 hours, so a later retry could apply twice.
  */
 export const RETRY_WITHIN_MS = 23 * 3_600_000;
-const RETRIES = 3;
-/** Error codes that do not reveal whether an earlier attempt of the same write took effect. */
-const NOT_FINAL = ["token-needed", "not-permitted", "not-owner", "store-closed", "upgrade-required", "request-blocked"];
+/** For how many seconds a write is retried, before the user is told that it is not confirmed. */
+const RETRY_SECONDS = 2;
+/** Refusals that last until somebody removes their cause. The same write can then be sent again. */
+const OBSTACLES = ["token-needed", "not-permitted", "not-owner", "store-closed", "upgrade-required", "request-blocked"];
 
 /** @type {Pending[]} */
 let pending = [];
@@ -92,21 +94,24 @@ export function unconfirmedTwin(write) {
 }
 
 /**
- * Whether a write that failed with this problem may still have taken effect, in this or an earlier attempt.
+ * Whether a write that failed with this problem is still open: it may have taken effect, or can be sent again later.
  * @type {(problem: Problem) => boolean}
  */
-export const isUncertain = ({ isTransient, code }) => isTransient || NOT_FINAL.includes(code);
+export const isUncertain = ({ isTransient, mayHaveHappened, code }) => isTransient || mayHaveHappened || OBSTACLES.includes(code);
 
 /**
- * Sends a write without retrying transient errors, and throws a `Problem` if the write fails.
- * @type {(request: Request, key: string) => Promise<any>}
+ * Sends a write, with retries while `mayRetry` allows them, and throws a `Problem` if it fails. `isRepeated` says that
+ * the key has been sent before.
+ * @type {(request: Request, key: string, mayRetry?: MayRetry, isRepeated?: boolean) => Promise<any>}
  */
-export async function attempt({ method, path, body }, key) {
+export async function attempt({ method, path, body }, key, mayRetry = undefined, isRepeated = false) {
   for (;;) {
-    const answer = await tryOnce(path, { method, body, key }).catch((error) => (error instanceof TokenNeeded ? error : null));
+    /** @type {any} */
+    const answer = await tryOnce(path, { method, body, key, mayRetry, isRepeated }).catch((error) => (error instanceof TokenNeeded ? error : null));
     if (answer instanceof TokenNeeded) {
+      isRepeated = answer.mayHaveHappened;
       if (await tokenForClick(answer)) continue;
-      throw new Problem({ status: answer.problem.status, data: answer.problem });
+      throw new Problem({ status: answer.problem.status, data: answer.problem, mayHaveHappened: isRepeated });
     }
     if (!answer || answer.status >= 300) throw new Problem(answer);
     readFrom(answer.revision ?? 0);
@@ -168,17 +173,13 @@ async function deliver(entry, request) {
     throw new Unconfirmed("This change is too old to repeat safely. Check whether it took effect, then dismiss its notice.");
   }
   if (!isRetry) save([...pending, entry]);
-  let attempts = isRetry ? 1 : 0;
   try {
-    const data = await retrying(RETRIES, () => {
-      attempts += 1;
-      return attempt(request, entry.key);
-    });
+    const data = await attempt(request, entry.key, (_, seconds) => seconds < RETRY_SECONDS, isRetry);
     forgetUnconfirmed(entry.key);
     toast(entry.write.done);
     return data;
   } catch (error) {
-    if (error instanceof Problem && (error.isTransient || (attempts > 1 && NOT_FINAL.includes(error.code)))) {
+    if (error instanceof Problem && (error.isTransient || error.mayHaveHappened)) {
       draw();
       throw new Unconfirmed(`${error.message} The change may have been saved. Try again: it will not count twice.`);
     }

@@ -1,4 +1,4 @@
-//! Uploads and downloads files, without the timeout of ordinary requests.
+//! Downloads files, without the timeout of ordinary requests.
 
 import { h } from "../../shared/dom.js";
 import { authorization } from "../../shared/token.js";
@@ -19,7 +19,7 @@ const KEEP_URL_MS = 60_000;
 export async function transfer(path, options, read) {
   let answer = null;
   try {
-    const headers = { .../** @type {object} */ (authorization()), ...(options.body && { "content-type": "application/octet-stream" }) };
+    const headers = /** @type {Record<string, string>} */ (authorization());
     const response = await fetch(path, { ...options, headers, cache: "no-store" });
     if (response.status === 200) return await read(response);
     // The error body may not be JSON, for example if it comes from a proxy.
