@@ -254,12 +254,11 @@ page: tools build browser ## runs only the browser tests; screenshots go to run/
 
 check: tools ## checks formatting, lints, imports, documentation and licences; changes nothing
 	@cargo fmt --all --check
-	@.ci/check/floors
+	@python3 .ci/check/imports.py
 	@.ci/check/lint
 	@.ci/check/chart
 	@.ci/check/workflows
 	@python3 .ci/check/comments.py
-	@python3 .ci/check/cycles.py
 	@python3 .ci/check/target_names.py
 	@python3 .ci/check/features.py
 	@.ci/check/adoption

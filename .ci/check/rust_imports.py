@@ -1,18 +1,15 @@
-"""Fails if Rust files of the product import each other in a cycle.
+"""Finds which Rust files of a package import which others.
 
 An import counts for the file that defines the name, whatever re-exports it. A module and the files in its folder
 are one unit, so a file may use the module that it is part of. Tests are left out.
 """
 
 import re
-import sys
 from collections.abc import Iterator
-from graphlib import CycleError, TopologicalSorter
 from pathlib import Path
 
 Module = tuple[str, ...]
 
-FOLDERS = ["cluster-config", "frontend", "order", "catalog-raft", "common"]
 TEST_FILE = re.compile(r"tests?\b|testing|fuzz|golden|suite|fake")
 COMMENT_OR_STRING = re.compile(r'//[^\n]*|\'\\?"\'|r#".*?"#|"(?:\\.|[^"\\])*"', re.DOTALL)
 TEST_MODULE = re.compile(r"^#\[cfg\(test\)\]\n(?:pub\S* )?mod \w+ \{.*", re.DOTALL | re.MULTILINE)
@@ -77,28 +74,3 @@ class Crate:
         paths = [path for path, _ in self.uses[module]] + [tuple(path.split("::")) for path in inline]
         found = (self.resolve(module, path) for path in paths)
         return {other for other in found if other is not None and other != module[: len(other)]}
-
-    def cycles(self) -> Iterator[list[Path]]:
-        graph = {module: self.imports(module) for module in self.files}
-        while True:
-            try:
-                TopologicalSorter(graph).prepare()
-                return
-            except CycleError as error:
-                cycle = error.args[1][::-1]
-                yield [self.files[module] for module in cycle]
-                graph[cycle[0]].remove(cycle[1])
-
-
-def main() -> int:
-    sources = [file.with_name("src") for folder in FOLDERS for file in sorted(Path(folder).rglob("Cargo.toml"))]
-    cycles = [cycle for source in sources for cycle in Crate(source).cycles()]
-    for cycle in cycles:
-        print("these files import each other:", " -> ".join(map(str, cycle)), file=sys.stderr)
-    if not cycles:
-        print(f"cycles: none between the files of {len(sources)} packages")
-    return 1 if cycles else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
