@@ -43,3 +43,28 @@ where
         Err(error) => panic!("{error}"),
     }
 }
+
+/// As [`eventually`], for work whose duration depends on the machine: the timeout starts again whenever `progress`
+/// returns a higher number.
+///
+/// # Panics
+/// When there has been no progress for [`TIMEOUT`].
+pub async fn while_progressing<T, E: std::fmt::Display>(
+    what: &str,
+    mut progress: impl AsyncFnMut() -> u64,
+    mut look: impl AsyncFnMut() -> Result<T, E>,
+) -> T {
+    let mut best = (0, Instant::now());
+    loop {
+        let missing = match look().await {
+            Ok(found) => return found,
+            Err(missing) => missing,
+        };
+        let reached = progress().await;
+        if reached > best.0 {
+            best = (reached, Instant::now());
+        }
+        assert!(best.1.elapsed() < TIMEOUT, "{what}: no progress beyond {} for {TIMEOUT:?}: {missing:#}", best.0);
+        tokio::time::sleep(POLL).await;
+    }
+}

@@ -37,7 +37,7 @@ pub mod workload;
 
 pub use client::{Answer, Client, Request};
 pub use cluster::TestCluster;
-pub use eventually::{TIMEOUT, eventually, try_eventually};
+pub use eventually::{TIMEOUT, eventually, try_eventually, while_progressing};
 pub use operator::Operator;
 pub use options::Options;
 pub use seed::seed;

@@ -7,6 +7,7 @@ use serde_json::json;
 use tests::{
     Options, TestCluster, eventually,
     shop::{BOUGHT, Customers, Shop, client_flow, some_buys},
+    while_progressing,
 };
 
 /// Servers can start in any order.
@@ -44,8 +45,9 @@ async fn no_server_is_ready_before_the_first_items() {
     nodes.iter().for_each(|node| cluster.launch(node));
     let finds =
         async |node: &str, read: &str| shop.get_at(node, &format!("/v1/items/{last}{read}")).await.status == 200;
+    let loaded = async || cluster.statuses().await.values().map(|status| status.items).sum();
     let looks = nodes.iter().map(async |node| {
-        eventually(&format!("{node} is ready"), || cluster.ready(node)).await;
+        while_progressing(&format!("{node} is ready"), loaded, async || cluster.ready(node).await).await;
         let found = if node.starts_with("order") {
             // It has no items itself, but it knows a leader that has some.
             join_all(cluster.catalogs().iter().map(|catalog| finds(catalog, ""))).await.contains(&true)
