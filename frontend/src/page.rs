@@ -45,7 +45,7 @@ pub fn file(name: &str, known: Option<&str>, image_origins: &[String]) -> Reply 
     let mut reply = built_in(FILES[index].1, content_type(name), &etags()[index], known);
     let headers = reply.headers_mut();
     let images = image_origins.iter().fold("img-src 'self'".to_owned(), |list, origin| list + " " + origin);
-    let policy = HeaderValue::try_from(POLICY.replace("img-src 'self'", &images));
+    let policy = HeaderValue::try_from(POLICY.replace("img-src 'self'", &images).into_bytes());
     headers.insert(CONTENT_SECURITY_POLICY, policy.unwrap_or(HeaderValue::from_static(POLICY)));
     for (name, value) in HEADERS {
         headers.insert(HeaderName::from_static(name), HeaderValue::from_static(value));

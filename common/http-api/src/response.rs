@@ -97,7 +97,7 @@ pub fn from_state(reply: &mut Response, revision: Revision, served_by: &str) {
 
 /// Sets a header. Does nothing if `text` is not a valid header value.
 pub fn put(reply: &mut Response, name: HeaderName, text: &str) {
-    if let Ok(value) = HeaderValue::from_str(text) {
+    if let Ok(value) = HeaderValue::from_bytes(text.as_bytes()) {
         reply.headers_mut().insert(name, value);
     }
 }

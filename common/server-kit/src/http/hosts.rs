@@ -66,7 +66,7 @@ mod tests {
         let layout = "allowed_origins = [\"https://shop.example\"]\ninsecure = true\n\
                       [[catalog]]\nid = 1\nclient = \"books.example:1\"\npeer = \"127.0.0.1:2\"";
         let origins = Origins::of(&Layout::parse(layout, Path::new("layout.toml")).expect("a good layout"));
-        let request = hosts.iter().fold(Request::get(target), |request, host| request.header(HOST, *host));
+        let request = hosts.iter().fold(Request::get(target), |request, host| request.header(HOST, host.as_bytes()));
         check(&origins, None, &request.body(()).expect("a request")).is_ok()
     }
 
