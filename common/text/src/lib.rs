@@ -25,10 +25,14 @@ pub fn shown_json(text: &str) -> Cow<'_, str> {
     written_out(text, |c| (is_active(c) && !c.is_ascii_whitespace()).then(|| format!("\\u{:04x}", u32::from(c))))
 }
 
-/// Quotes a word for a shell, if necessary.
+/// Quotes a word for a shell, if necessary. Unlike shlex, it leaves `--key=k` as people type it.
 pub fn shell_word(word: &str) -> String {
-    let quoted = shlex::Quoter::new().allow_nul(true).quote(word);
-    quoted.expect("shlex refuses only NUL").into_owned()
+    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=,@%+".contains(c);
+    if !word.is_empty() && word.chars().all(plain) {
+        word.to_owned()
+    } else {
+        format!("'{}'", word.replace('\'', r"'\''"))
+    }
 }
 
 /// Formats `numbers` for a message, such as `1, 4, 9`. A long list is cut off with a count of the rest.
