@@ -1,6 +1,6 @@
 //! The import and export over HTTP, which the page uses, beside those of catalogctl.
 
-use std::process::Stdio;
+use std::{process::Stdio, time::Duration};
 
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -16,12 +16,16 @@ use crate::{
     warehouse::{SQUARE, empty_store, file},
 };
 
+/// How long a front end works on a file. On a busy machine, filling its memory limit takes longer than other requests.
+const PREVIEW_LIMIT: Duration = Duration::from_secs(60);
 const SHOPIFY_HEADER: &str = "Handle,Title,Body (HTML),Vendor,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Tracker,\
                               Variant Inventory Qty,Variant Price,Image Src,Published\n";
 
 async fn send_file(cluster: &TestCluster, query: &str, file: &str) -> Answer {
-    let request = Request::new(Method::POST, format!("{}/v1/items:preview?{query}", cluster.front()));
-    Client::new().send(request.body(file.to_owned())).await
+    let request = Client::new().request(Method::POST, &format!("{}/v1/items:preview?{query}", cluster.front()));
+    let response = request.timeout(PREVIEW_LIMIT + TIMEOUT).body(file.to_owned()).send().await.expect("a response");
+    let (status, headers) = (response.status().as_u16(), response.headers().clone());
+    Answer { status, headers, body: response.bytes().await.expect("a whole response") }
 }
 
 async fn preview(cluster: &TestCluster, query: &str, file: &str) -> Value {
