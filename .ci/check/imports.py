@@ -11,7 +11,7 @@ from graphlib import CycleError, TopologicalSorter
 from pathlib import Path
 from typing import Any
 
-from rust_imports import Crate
+from rust_imports import Crate, Module
 
 # The top folders, from the top down. A package may import those of its own folder, and of the folders after it.
 FOLDERS = ["cluster-config", "frontend", "order", "catalog-raft", "common"]
@@ -52,7 +52,7 @@ def package_faults(package: dict[str, Any]) -> Iterator[str]:
 
 
 def layer_faults(replica: Crate) -> Iterator[str]:
-    depths = {(module,): depth for depth, line in enumerate(REPLICA) for module in line.split()}
+    depths: dict[Module, int] = {(name,): depth for depth, line in enumerate(REPLICA) for name in line.split()}
     for module, file in replica.files.items():
         for other in sorted(replica.imports(module)):
             if depths.get(other[:1], len(REPLICA)) < depths.get(module[:1], 0):
