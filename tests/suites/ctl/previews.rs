@@ -24,7 +24,8 @@ const SHOPIFY_HEADER: &str = "Handle,Title,Body (HTML),Vendor,Option1 Name,Optio
 async fn send_file(cluster: &TestCluster, query: &str, file: &str) -> Answer {
     let request = Client::new().request(Method::POST, &format!("{}/v1/items:preview?{query}", cluster.front()));
     let response = request.timeout(PREVIEW_LIMIT + TIMEOUT).body(file.to_owned()).send().await.expect("a response");
-    let (status, headers) = (response.status().as_u16(), response.headers().clone());
+    let status = response.status().as_u16();
+    let headers = response.headers().clone();
     Answer { status, headers, body: response.bytes().await.expect("a whole response") }
 }
 
