@@ -10,7 +10,6 @@
 
 mod file;
 mod level;
-mod sheet;
 
 use std::time::Duration;
 
@@ -175,7 +174,10 @@ async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::
     let layout = layout.clone();
     let compare = move || {
         let rows = match file::first(&layout) {
-            Err(_) if !is_dev_store && file::is_all_loaded(&layout, view.given()) => Vec::new(),
+            Err(error) if !is_dev_store && file::is_all_loaded(&layout, view.given()) => {
+                tracing::warn!("the store keeps the items that it has, and loads no more of the layout's: {error:#}");
+                Vec::new()
+            }
             other => other?,
         };
         let from = interrupted_at(&view, &rows).unwrap_or(rows.len());
@@ -267,7 +269,7 @@ mod tests {
     #[test]
     fn kits_follow_their_parts_also_after_an_interruption() {
         let file = "item_number,title,topic,cost,quantity,parts\n1,Six,t,9,,6 x #3\n2,Two,t,4,,2 x #3\n3,Can,t,2,13,\n";
-        let rows = sheet::read(file.as_bytes(), "items.csv", None).unwrap();
+        let rows = file::parse(std::io::Cursor::new(file), "items.csv", None).unwrap();
         let mut store = catalog_rules::MemoryStore::default();
         for (part, next) in [(part(&rows, 0), Some(1)), (&rows[1..2], Some(2)), (part(&rows, 1), None)] {
             store.submit(0, vec![Command::new(CommandId::new(), KeyOrigin::Made, 0, adding(part.to_vec()))]);

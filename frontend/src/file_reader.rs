@@ -4,7 +4,8 @@
 //! lists ordinary API requests, which the web page then sends. So front ends keep no state for an import.
 //!
 //! The child is this same program, started with [`ARGUMENT`]. Its standard input has a line with the `Job`, then the
-//! file, then one line for each page of the store's items, and finally a line with `null`. Its standard output is the
+//! file, then one line for each page of the store's items, and finally a line with `null`. For an undo file, the pages
+//! of the journal come before those of the items, and end with a `null` of their own. Its standard output is the
 //! preview, or an array of a count sheet's revisions if the job lacks the moves since then.
 //!
 //! # Invariants
@@ -25,11 +26,11 @@ use anyhow::Context;
 use bytes::Bytes;
 use futures::{Stream, StreamExt};
 use http_api::{
-    json::to_vec,
+    json::{JournalEntry, to_vec},
     refusals::{CONTENT_TOO_LARGE, INVALID, UNAVAILABLE},
     response::Refused,
 };
-use import_plan::{Choices, StoreFacts};
+use import_plan::{Choices, StoreFacts, Undo, record::Record};
 use rustix::process::{Resource, Rlimit, setrlimit};
 use serde::{Deserialize, Serialize};
 use tokio::{
@@ -56,6 +57,7 @@ const OUT_OF_MEMORY: u8 = 3;
 struct Job {
     query: Vec<(String, String)>,
     store: StoreFacts,
+    is_undo: bool,
     file_bytes: u64,
     memory_bytes: u64,
 }
@@ -68,7 +70,9 @@ pub(crate) async fn read(
     pages: impl Stream<Item = Result<Bytes, Refused>>,
 ) -> Result<Vec<u8>, Refused> {
     let memory_bytes = server_kit::memory::headroom().map_or(MAX_MEMORY, |left| MAX_MEMORY.min(left / 2));
-    let job = Job { query, store, file_bytes: file.len() as u64, memory_bytes };
+    let is_undo = import_plan::record::Header::of(&file).is_some();
+    let job = Job { query, store, is_undo, file_bytes: file.len() as u64, memory_bytes };
+    let is_workbook = file.starts_with(b"PK");
     // `/proc/self/exe` still refers to the running program after an upgrade has replaced its file.
     let mut command = Command::new(PROGRAM.get_or_init(|| "/proc/self/exe".into()));
     command.arg(ARGUMENT).env_clear().stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
@@ -81,7 +85,13 @@ pub(crate) async fn read(
             // A failed allocation aborts the child with a signal, except while it reads input, when it exits with
             // `OUT_OF_MEMORY`.
             status if status.signal().is_some() || status.code() == Some(OUT_OF_MEMORY.into()) => {
-                Err(too_large(&format!("needs more than {} MiB of memory", memory_bytes >> 20)))
+                let cause = if is_workbook { ", because a workbook unpacks to many times its size" } else { "" };
+                let limit = if memory_bytes < MAX_MEMORY {
+                    "half of what its memory limit leaves this front end"
+                } else {
+                    "the limit for one file"
+                };
+                Err(too_large(&format!("needs more than {} MiB of memory ({limit}){cause}", memory_bytes >> 20)))
             }
             status => {
                 tracing::warn!(
@@ -172,11 +182,30 @@ fn serve(mut input: impl BufRead) -> anyhow::Result<()> {
     // The table reader copies the file into a buffer that doubles, and would blame a failed allocation on the file.
     std::hint::black_box(&mut Vec::<u8>::new()).try_reserve_exact(2 * file.len()).map_err(io::Error::from)?;
     let mut failure = None;
-    let pages = std::iter::from_fn(|| next_line(&mut input).map_err(|error| failure = Some(error)).ok()?);
-    let preview = import_plan::preview(&file[..], &choices, &job.store, pages);
+    let preview = if job.is_undo {
+        import_plan::preview_undo(read_undo(&file, &mut input)?, job.store.currency())
+    } else {
+        let pages = std::iter::from_fn(|| next_line(&mut input).map_err(|error| failure = Some(error)).ok()?);
+        import_plan::preview(&file[..], &choices, &job.store, pages)
+    };
     failure.map_or(Ok(()), Err)?;
     let output = if preview.unread_revisions.is_empty() { to_vec(&preview) } else { to_vec(&preview.unread_revisions) };
     Ok(io::stdout().write_all(&output)?)
+}
+
+/// Reads an undo file, and then the store's pages. The inner error says why the file cannot be used.
+fn read_undo(file: &[u8], input: &mut impl BufRead) -> anyhow::Result<Result<Undo, String>> {
+    let mut undo = match Record::read(file, true).and_then(|record| Undo::new(&record)) {
+        Ok(undo) => undo,
+        Err(why) => return Ok(Err(format!("this undo file cannot be used: {why}"))),
+    };
+    while let Some(entries) = next_line::<Option<Vec<JournalEntry>>>(input)? {
+        undo.read_journal(&entries);
+    }
+    while let Some(items) = next_line(input)? {
+        undo.read_items(items);
+    }
+    Ok(Ok(undo))
 }
 
 fn next_line<T: serde::de::DeserializeOwned>(input: &mut impl BufRead) -> anyhow::Result<T> {

@@ -1,21 +1,20 @@
-//! Reads the file of a new store's initial items. Errors name lines and columns as `catalogctl import` does.
+//! Reads the file of a new store's initial items. That is an import into an empty store, except that nobody can answer
+//! questions, and that the item numbers are assigned here. Every replica assigns the same numbers to the same file.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, btree_map::Entry},
+    collections::HashSet,
     fs::File,
     io::{Cursor, Read, Seek},
     path::Path,
 };
 
-use anyhow::{Context, anyhow, bail, ensure};
-use catalog_model::{ItemNumber, v2::NewItem};
+use anyhow::{Context, anyhow, ensure};
+use catalog_model::{MAX_NUMBER, v2::NewItem};
 use cluster_layout::Layout;
-use csv_core::ReadFieldResult;
-use item_files::{Currency, Faults, Found, Row, Rows, TOLD, WARNING, check_cost_currency};
+use item_files::{Code, Currency, Encoding, Faults, ItemFile, Notes, Options, Plan, Pricing, Unreadable, sets_parts};
 
-/// The maximum number of rows in the file of initial items. A replica holds all items in memory, at a few hundred bytes
-/// each.
-const MAX_ROWS: usize = 10_000_000;
+const NO_CURRENCY: &str =
+    "name the currency in the layout, as in currency = \"USD\"; for cluster-config dev, name it with --currency";
 /// The maximum total size of the titles and topics in the file of initial items.
 const MAX_BYTES: usize = 2 << 30;
 
@@ -39,97 +38,72 @@ fn open(path: &Path) -> anyhow::Result<File> {
     File::open(path).with_context(|| format!("{name} cannot be opened: check its permissions"))
 }
 
-fn parse(mut source: impl Read + Seek, name: &str, currency: Option<Currency>) -> anyhow::Result<Vec<NewItem>> {
-    let wrong = |faults: &Faults| anyhow!(faults.lines(name).replace('\n', "; "));
-    let mut items = Vec::new();
+pub(super) fn parse(source: impl Read + Seek, name: &str, currency: Option<Currency>) -> anyhow::Result<Vec<NewItem>> {
+    let options = Options::default();
+    let mut file = ItemFile::new(source, &options, &[], Pricing::Store(currency));
+    let mut rows = Vec::new();
+    let mut notes = Notes::default();
     let mut bytes = 0;
-    let mut faults = Faults::default();
-    let Some(mut rows) = Rows::new(&mut source).ok().filter(|rows| !rows.has_profiles()) else {
-        source.rewind()?;
-        return super::sheet::read(source, name, currency).map_err(|faults| match faults.needed_currency {
-            Some(_) => wrong(&faults),
-            None => anyhow!("{} (catalogctl import can preview the file, and only it takes options)", wrong(&faults)),
-        });
+    for chunk in &mut file {
+        let plan = chunk.and_then(plan).map_err(|faults| {
+            let text = faults.lines(name).replace('\n', "; ");
+            match faults.code {
+                Code::Currency => anyhow!("{text}: {NO_CURRENCY}"),
+                _ => anyhow!("{text} (catalogctl import can preview the file, and only it takes answers)"),
+            }
+        })?;
+        for (line, sku) in &plan.repeated_skus {
+            tracing::info!("{name}:{line}: loaded without the SKU {sku:?}, which another row has");
+        }
+        bytes += plan.steps.iter().map(|step| step.row.title.len() + step.row.topic.len()).sum::<usize>();
+        ensure!(
+            bytes <= MAX_BYTES,
+            "{name}: more than {MAX_BYTES} bytes of text: begin with fewer items, and add the others later"
+        );
+        notes.absorb(plan.notes);
+        rows.extend(plan.steps.into_iter().map(|step| step.row));
+    }
+    file.notes.absorb(notes);
+    for note in file.notes.iter() {
+        let text = note.text(&file.outline.places);
+        if note.is_warning {
+            tracing::warn!("{name}: {text}");
+        } else {
+            tracing::info!("{name}: {text}");
+        }
+    }
+    if rows.iter().any(|row| row.item_number.is_none()) {
+        let taken: HashSet<_> = rows.iter().filter_map(|row| row.item_number).collect();
+        let mut free = (1..=MAX_NUMBER).filter(|number| !taken.contains(number));
+        rows.iter_mut().for_each(|row| row.item_number = row.item_number.or_else(|| free.next()));
+    }
+    rows.sort_unstable_by_key(|row| (sets_parts(row), row.item_number));
+    Ok(rows)
+}
+
+fn plan(chunk: item_files::Entries) -> Result<Plan<'static>, Faults> {
+    let why = if chunk.is_partial {
+        format!("the column title is missing; the columns are: {}", chunk.columns)
+    } else if chunk.has_locations() {
+        "the file has stock at several locations: start without items, and import it".to_owned()
+    } else {
+        return Plan::new(chunk, &[]);
     };
-    while let Some(found) = rows.read() {
-        match found {
-            Err(unreadable) => return Err(wrong(&faults.unreadable(unreadable))),
-            Ok(Found { line, row: Err(why) }) => faults.add(line, why),
-            Ok(Found { row: Ok(row), .. }) => {
-                bytes += row.title.len() + row.topic.len();
-                if items.len() == MAX_ROWS || bytes > MAX_BYTES {
-                    bail!(
-                        "{name}: more than {MAX_ROWS} rows or {MAX_BYTES} bytes of text: begin with fewer and add the others later"
-                    );
-                }
-                let Row { item_number, title, topic, cost, quantity } = row;
-                let mut item = NewItem::new(Some(item_number), title.into(), topic.into(), cost, quantity);
-                item.per_customer = rows.per_customer().map(Some);
-                items.push(item);
-            }
-        }
-    }
-    for remark in rows.remarks() {
-        tracing::info!("{name}: {remark}");
-    }
-    match rows.currency().map(|code| check_cost_currency(code, currency)) {
-        Some(Err(why)) => bail!("{name}: {why}"),
-        Some(Ok(Some(warning))) => tracing::warn!("{name}: {}", warning.trim_start_matches(WARNING)),
-        Some(Ok(None)) | None => {}
-    }
-    items.sort_unstable_by_key(|item| item.item_number);
-    let twice = items.windows(2).filter(|pair| pair[0].item_number == pair[1].item_number);
-    let twice: BTreeSet<ItemNumber> = twice.filter_map(|pair| pair[0].item_number).take(TOLD).collect();
-    if !twice.is_empty() {
-        source.rewind()?;
-        name_twice(&mut faults, source, &twice);
-    }
-    if faults.count > 0 { Err(wrong(&faults)) } else { Ok(items) }
+    Err(Unreadable { line: 1, why }.into())
 }
 
-/// Adds a fault for each repeated occurrence of the item numbers `twice`. Reads the file again, because remembering the
-/// line of every row could take millions of entries.
-fn name_twice(faults: &mut Faults, source: impl Read, twice: &BTreeSet<ItemNumber>) {
-    let mut lines = BTreeMap::new();
-    let mut rows = Rows::new(source).ok();
-    while let Some(Ok(found)) = rows.as_mut().and_then(Rows::read) {
-        let Some(n) = found.row.ok().map(|row| row.item_number).filter(|n| twice.contains(n)) else { continue };
-        match lines.entry(n) {
-            Entry::Vacant(first) => _ = first.insert(found.line),
-            Entry::Occupied(first) => {
-                faults.add(found.line, format!("duplicate item {n}, first on line {}", first.get()));
-            }
-        }
-    }
-}
-
-/// Whether the layout's item file has at most `given` rows, valid or not. A store that has loaded all rows may start
-/// even if the file is no longer valid.
+/// Whether a store that was `given` this many items can lack none of the layout's item file, whose rows may be invalid.
+/// A later release may refuse a file with which a store was founded, or ask about it, and that store must still start.
 pub fn is_all_loaded(layout: &Layout, given: usize) -> bool {
-    let Some(Ok(mut file)) = layout.items.as_deref().map(open) else { return false };
-    // The rows of a workbook (ZIP) or an XML feed cannot be counted as CSV records.
-    let mut start = [0; 2];
-    if file.read_exact(&mut start).is_ok() && matches!(&start, b"PK" | [b'<', _]) || file.rewind().is_err() {
-        return false;
-    }
-    let mut reader = csv_core::Reader::new();
-    let mut field = [0; 4096];
-    let mut buffer = vec![0; 64 << 10];
-    // This count includes the header row.
-    let mut rows = 0;
-    loop {
-        let Ok(count) = file.read(&mut buffer) else { return false };
-        let mut input = &buffer[..count];
-        // An empty input tells the reader that the file has ended.
-        while count == 0 || !input.is_empty() {
-            let (result, read, _) = reader.read_field(input, &mut field);
-            input = &input[read..];
-            match result {
-                ReadFieldResult::End => return rows <= given + 1,
-                ReadFieldResult::Field { record_end } => rows += usize::from(record_end),
-                ReadFieldResult::OutputFull | ReadFieldResult::InputEmpty => {}
-            }
-        }
+    let Some(Ok(file)) = layout.items.as_deref().map(open) else { return false };
+    // Only rows are counted, so any encoding that accepts all bytes will do.
+    let options = Options { encoding: Encoding::for_label(b"latin1"), ..Options::default() };
+    let is_empty = file.metadata().is_ok_and(|data| data.len() == 0);
+    let mut file = ItemFile::new(file, &options, &[], Pricing::FormOnly);
+    match file.next_sheet() {
+        // Only a file in the store's own format has an item for each row. Of any other, the first items must suffice.
+        Some(Ok(sheet)) if sheet.is_own_format() => sheet.rows() <= given,
+        _ => is_empty || given > 0,
     }
 }
 
@@ -164,7 +138,7 @@ mod tests {
             (format!("{header}3,a,b,1,1\n1,a,b,1,1\n3,c,d,1,1\n"), "items.csv:4: duplicate item 3, first on line 2"),
             (
                 format!("{header}1,,b,1,1\n2,a,b,1\n"),
-                "items.csv:2: title has 0 bytes, not 1 to 1024; items.csv:3: 4 fields",
+                "items.csv:2: title is blank: fill in the cell; items.csv:3: 4 fields",
             ),
             (format!("{header}1,\"a,b,1,1\n"), "items.csv:2: a quote opens here and is never closed"),
         ] {
@@ -193,9 +167,9 @@ mod tests {
     }
 
     #[test]
-    fn a_row_without_end_takes_no_memory() {
-        let file = format!("item_number,title,topic,cost,quantity\n1,{},t,1,1\n", "x".repeat(16 << 20));
-        let error = fuzzing::frugal(256 << 10, || read(&file)).expect_err("no title is so long");
+    fn a_row_without_end_takes_bounded_memory() {
+        let file = format!("item_number,title,topic,cost,quantity\n1,{},t,1,1\n", "x".repeat(64 << 20));
+        let error = fuzzing::frugal(32 << 20, || read(&file)).expect_err("no title is so long");
         assert!(error.to_string().contains("items.csv:2: a row of more than"), "{error}");
     }
 

@@ -299,9 +299,12 @@ pub enum Command {
         #[arg(long, conflicts_with = "watch")]
         production: bool,
     },
-    /// Import items, stock counts or a delivery from a file
+    /// Import items, prices, stock counts or a delivery from a file
     #[command(long_about = IMPORT)]
     Import(Import),
+    /// Take back an import, or a change of several items
+    #[command(long_about = UNDO)]
+    Undo(Undo),
     /// Write all items as a CSV file that catalogctl import can read
     Export {
         /// The file to write, by default standard output. An existing file is replaced only if it has this export

@@ -5,6 +5,7 @@ pub mod backup;
 pub mod baskets;
 pub mod bench;
 pub mod cert;
+mod change_plan;
 pub mod channels;
 pub mod deliveries;
 mod doubts;
@@ -38,6 +39,7 @@ pub mod shop;
 pub mod status;
 pub mod stock;
 pub mod token;
+pub mod undo;
 pub mod upgrade;
 pub mod waiting;
 pub mod warehouse;
@@ -176,6 +178,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Webhook { action } => webhooks::webhook(&mut tools, action.unwrap_or(WebhookAction::List)).await,
         Command::Status { watch, production } => status::status(&mut tools, watch, production).await,
         Command::Import(args) => import::import(&mut tools, &args).await,
+        Command::Undo(args) => undo::undo(&mut tools, &args).await,
         Command::Export { file, for_spreadsheet, raw, prices, location } => {
             export::export(&mut tools, file.as_deref(), export::reader(for_spreadsheet, raw), prices, location).await
         }

@@ -1,24 +1,19 @@
-//! The steps of an import: reading rows, validating the file, comparing it with the store, splitting it into batches,
-//! sending the batches, setting stock, and saving progress.
+//! The steps of an import: planning it, asking about the file and the plan, saving the plan, sending it, and keeping
+//! the record from which it is resumed or undone.
 
 mod answers;
-pub mod batches;
-pub mod check;
-pub mod counts;
-pub mod delivery;
-pub mod inquiry;
+pub mod dialogue;
+pub mod facts;
 pub mod journal;
 pub mod listing;
-pub mod plan;
-pub mod planned;
+pub mod outcome;
+pub mod parts;
+pub mod planning;
 pub mod preview;
-pub mod prices;
-pub mod progress;
 pub mod questions;
-mod reading;
-pub mod refusals;
-pub mod review;
-pub mod rows;
+pub mod reading;
+pub mod record_file;
+mod refusals;
+pub mod saved_plan;
 pub mod send;
 pub mod source;
-pub mod stock_progress;

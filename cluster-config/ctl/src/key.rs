@@ -59,27 +59,9 @@ pub fn is_near_id(text: &str) -> bool {
     CommandId::parse(text.trim_matches('"')).is_none() && (is_cut_off || is_mistyped)
 }
 
-/// Returns the idempotency key for batch number `part` of the import with the id `whole`. The same inputs always give
-/// the same key.
-pub fn of_part(whole: Uuid, part: u64) -> String {
-    Uuid::new_v5(&whole, &part.to_be_bytes()).to_string()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn each_part_has_its_own_key_which_never_changes() {
-        let whole = Uuid::from_u128(7);
-        assert_eq!(of_part(whole, 3), of_part(whole, 3));
-        // Computed with another implementation of RFC 9562 section 5.5.
-        assert_eq!(of_part(whole, 3), "5d15d71e-4880-5ce1-a398-1ceda66f927a");
-        assert_eq!(order_id(&of_part(whole, 3)), of_part(whole, 3));
-        let keys: std::collections::BTreeSet<String> =
-            (0..1000).flat_map(|part| [of_part(whole, part), of_part(Uuid::from_u128(8), part)]).collect();
-        assert_eq!(keys.len(), 2000);
-    }
 
     #[test]
     fn one_slip_in_an_id_is_a_near_miss_and_usual_keys_are_not() {

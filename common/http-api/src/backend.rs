@@ -178,7 +178,7 @@ pub struct Read {
 
 impl Read {
     /// Returns an error if the replica cannot serve the read yet, because an upgrade or an index is unfinished.
-    pub(crate) fn ready(self) -> Result<Self, Problem> {
+    pub fn ready(self) -> Result<Self, Problem> {
         match self.data {
             Data::UpgradeRequired => Err(upgrade_required()),
             Data::IndexNotReady { percent } => {

@@ -21,6 +21,7 @@ pub fn stored(item: Item) -> StoredItem {
         part_skus: part_skus.collect(),
         unsold: unsold(&item),
         item_number: item.item_number,
+        revision: item.revision,
         title: item.title,
         topic: item.topic,
         cost: item.cost,
@@ -73,6 +74,15 @@ impl<'a> Keys<'a> {
             keys.skus.insert(part.sku.as_deref().map_or_else(|| format!("#{}", part.item_number), loose_key));
         }
         keys
+    }
+
+    /// The item numbers in ascending order, if the file has no other keys. Its items can then be read by number.
+    pub fn only_numbers(&self) -> Option<Vec<u64>> {
+        let has_others =
+            self.has_kits || !self.source_ids.is_empty() || !self.skus.is_empty() || !self.barcodes.is_empty();
+        let mut numbers: Vec<_> = self.numbers.iter().copied().collect();
+        numbers.sort_unstable();
+        (!has_others).then_some(numbers)
     }
 
     /// Selects the `items` that share an item number, source id, SKU or barcode with an entry or its parts, and all

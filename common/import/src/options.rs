@@ -1,7 +1,8 @@
 //! The user's choices for an import, given as command-line options or as query parameters.
 
-use catalog_model::Existing;
-use item_files::{AllLocations, BlankStock, ChangedItems, CountKind, Encoding, Options, ZeroPrice};
+use item_files::{
+    AllLocations, BlankStock, ChangedItems, CountKind, Encoding, ExistingItems, Options, StockUse, ZeroPrice,
+};
 use money::Decimal;
 
 /// The word that a suggested command has in place of an answer that the user must choose.
@@ -13,13 +14,11 @@ const MAX_NAME: usize = 200;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Choices {
     pub reading: Options,
-    pub existing: Option<Existing>,
-    pub sets_stock: Option<bool>,
+
     /// The name of a delivery, such as the number of its delivery note.
     pub delivery: Option<String>,
-    /// Whether a person is present to answer questions. If not, some questions become warnings, so that scripts keep
-    /// working.
-    pub asks: bool,
+    /// Why the stock was counted, for the journal.
+    pub reason: Option<String>,
 }
 
 impl Choices {
@@ -29,13 +28,14 @@ impl Choices {
         for (name, value) in query {
             choices.set(name, value).map_err(|why| format!("{name}: {why}"))?;
         }
-        if choices.sets_stock == Some(true) && choices.existing != Some(Existing::Update) {
-            return Err("stock=set changes existing items: add existing=update".to_owned());
+        let Options { existing, stock, .. } = choices.reading;
+        if stock == Some(StockUse::Set) && matches!(existing, Some(ExistingItems::Refuse | ExistingItems::Keep)) {
+            return Err("stock=set changes existing items: leave out existing, or give update or prices".to_owned());
         }
-        if choices.reading.is_delivery && choices.existing.is_some_and(|existing| existing != Existing::Update) {
+        if choices.reading.is_delivery() && existing.is_some_and(|existing| existing != ExistingItems::Update) {
             return Err("stock=add changes existing items: leave out existing".to_owned());
         }
-        if !choices.reading.is_delivery && choices.delivery.is_some() {
+        if !choices.reading.is_delivery() && choices.delivery.is_some() {
             return Err("the parameter delivery applies only to a delivery: add stock=add".to_owned());
         }
         if choices.reading.location.is_some() && choices.reading.locations.is_some() {
@@ -65,20 +65,26 @@ impl Choices {
             ("headers", _) => reading.translates = is(value, "translated")?,
             ("fractions", _) => reading.rounds_down = is(value, "down")?,
             ("bad_rows", _) => reading.skips_bad_rows = is(value, "skip")?,
-            ("bad_values", _) => reading.clears_bad_values = is(value, "clear")?,
+            ("bad_values", "clear") => reading.clears_bad_values = true,
+            ("bad_values", "shorten") => reading.shortens_titles = true,
+            ("bad_values", "highest") => reading.takes_highest_price = true,
+            ("bad_values", _) => return Err("write clear, shorten or highest".to_owned()),
             ("extra_cells", _) => reading.reads_extra_cells = is(value, "columns")?,
             ("separate_rows", _) => reading.separates_rows = is(value, "yes")?,
             ("price_words", _) => reading.ignores_price_words = is(value, "ignore")?,
             ("stock_words", _) => reading.ignores_stock_words = is(value, "ignore")?,
-            ("existing", "refuse") => self.existing = Some(Existing::Refuse),
-            ("existing", "keep") => self.existing = Some(Existing::Keep),
-            ("existing", "update") => self.existing = Some(Existing::Update),
-            ("existing", _) => return Err("write refuse, keep or update".to_owned()),
-            ("stock", "keep" | "set" | "add") => {
-                self.sets_stock = Some(value == "set");
-                reading.is_delivery = value == "add";
-            }
-            ("stock", _) => return Err("write keep, set or add".to_owned()),
+            ("existing", "refuse") => reading.existing = Some(ExistingItems::Refuse),
+            ("existing", "keep") => reading.existing = Some(ExistingItems::Keep),
+            ("existing", "prices") => reading.existing = Some(ExistingItems::Prices),
+            ("existing", "update") => reading.existing = Some(ExistingItems::Update),
+            ("existing", _) => return Err("write refuse, keep, prices or update".to_owned()),
+            ("stock", "keep") => reading.stock = Some(StockUse::Keep),
+            ("stock", "set") => reading.stock = Some(StockUse::Set),
+            ("stock", "add") => reading.stock = Some(StockUse::Add),
+            ("stock", "add-again") => reading.stock = Some(StockUse::AddAgain),
+            ("stock", _) => return Err("write keep, set, add or add-again".to_owned()),
+            ("end_holds", _) => reading.ends_holds = value.parse().map_err(|_| "write true or false")?,
+            ("accept_shortage", _) => reading.accepts_shortage = value.parse().map_err(|_| "write true or false")?,
             ("round_prices", _) => reading.rounds_prices = is(value, "nearest")?,
             ("unknown_status", _) => reading.hides_unknown_status = is(value, "hide")?,
             ("zero_price", _) => reading.zero_price = Some(parse_zero_price(value)?),
@@ -86,7 +92,6 @@ impl Choices {
             ("changed_items", _) => reading.changed_items = Some(parse_changed_items(value)?),
             ("arrived", _) => reading.has_arrived = Some(parse_arrived(value)?),
             ("delivery", _) => self.delivery = Some(parse_delivery(value)?),
-            ("ask", _) => self.asks = value.parse().map_err(|_| "write true or false")?,
             _ => {}
         }
         Ok(())

@@ -1,76 +1,80 @@
-//! Turns an import plan into API requests.
+//! Turns an import plan into API requests, and takes such requests apart again.
 
-use catalog_model::Existing;
-use http_api::json::{
-    ImportBatch, ImportRow, Location, LocationChange, PreviewRequest, StockBatch, StockRow, UnitsAt, to_vec,
-};
+use std::collections::{BTreeMap, HashSet};
+
+use catalog_model::v2::Location;
+use http_api::json::{LocationChange, PreviewRequest, StockBatch, StockRow, to_vec};
 use item_files::{Count, Plan, Step};
-use serde::Serialize;
-use serde_json::value::to_raw_value;
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::value::{RawValue, to_raw_value};
 
-use crate::Shape;
+use crate::{Choices, row_of};
 
 /// The maximum number of rows that the store accepts in one batch.
 pub const BATCH_ROWS: usize = 1000;
 /// The maximum size of a batch's rows as JSON. The store accepts a body of 1 MiB, and the body needs a few bytes
 /// besides the rows.
 pub const BATCH_BYTES: usize = 1_000_000;
+pub const ITEMS_PATH: &str = "/v1/items:batch";
+pub const STOCK_PATH: &str = "/v1/stock:batch";
 
-/// The API row for a step of the plan for a file of this `shape`.
-pub fn row_of(Step { row, before, .. }: &Step<'_>, shape: Shape) -> ImportRow {
-    let has_sku = row.profile.as_ref().is_some_and(|profile| matches!(profile.sku, Some(Some(_))));
-    let adds_stock = before.is_none() && (row.quantity > 0 || !row.elsewhere.is_empty());
-    let elsewhere = row.elsewhere.iter().map(|(code, units)| UnitsAt { location: code.to_string(), quantity: *units });
-    let json = ImportRow {
-        item_number: row.item_number.map(Into::into),
-        title: (!row.keep_title).then(|| row.title.to_string()),
-        topic: (!row.keep_topic).then(|| row.topic.to_string()),
-        cost: (!row.keep_cost).then(|| row.cost.into()),
-        quantity: before.is_none().then(|| row.quantity.into()),
-        locations: (!row.elsewhere.is_empty()).then(|| elsewhere.collect()),
-        per_customer: row.per_customer.map(|limit| limit.map(Into::into)),
-        // A file that leaves out all sold units also leaves out those of a withdrawn item with the same SKU.
-        without_withdrawn: (shape.without_committed && has_sku && adds_stock).then_some(true),
-        ..ImportRow::default()
-    };
-    row.profile.iter().fold(json, |json, profile| json.with_profile(profile))
-}
+const ALWAYS_JSON: &str = "a struct of text and numbers is always JSON";
 
-/// One stock count of an import.
+/// The body of a request to [`ITEMS_PATH`] or [`STOCK_PATH`], with its rows still as JSON text.
 #[derive(Debug)]
-pub struct CountRequest<'a> {
-    pub item_number: u64,
-    pub location: Option<&'a str>,
-    pub units: u64,
-    /// Whether `units` and `condition` include the units that are sold and not shipped.
-    pub is_shelf: bool,
-    pub without_committed: bool,
-    /// The figure that the store must still have. An import never overwrites a figure that it has not seen.
-    pub condition: Option<u64>,
-    pub starts_tracking: bool,
+pub struct Batch<'a> {
+    pub rows: Vec<&'a RawValue>,
+    /// The name of the member that has the rows.
+    list: &'static str,
+    others: BTreeMap<&'a str, &'a RawValue>,
 }
 
-impl CountRequest<'_> {
-    /// The API row for this count.
-    pub fn row(&self) -> StockRow {
-        let Self { is_shelf, units, condition, .. } = *self;
-        StockRow {
-            item_number: Some(self.item_number.into()),
-            on_hand: (!is_shelf).then(|| units.into()),
-            on_shelf: is_shelf.then(|| units.into()),
-            if_on_hand: condition.filter(|_| !is_shelf).map(Into::into),
-            if_on_shelf: condition.filter(|_| is_shelf).map(Into::into),
-            location: self.location.map(Into::into),
-            without_committed: self.without_committed.then_some(true),
-            tracked: self.starts_tracking.then_some(true),
-            ..StockRow::default()
-        }
+impl<'a> Batch<'a> {
+    /// Returns `None` for the body of any other request.
+    pub fn of(request: &'a PreviewRequest) -> Option<Self> {
+        let list = match &*request.path {
+            ITEMS_PATH => "items",
+            STOCK_PATH => "counts",
+            _ => return None,
+        };
+        let mut others: BTreeMap<&str, &RawValue> = serde_json::from_str(request.body.get()).ok()?;
+        let rows = serde_json::from_str(others.remove(list)?.get()).ok()?;
+        Some(Self { rows, list, others })
+    }
+
+    /// A member of the body besides the rows, such as `reason`.
+    pub fn option<T: DeserializeOwned>(&self, name: &str) -> Option<T> {
+        serde_json::from_str(self.others.get(name)?.get()).ok()
+    }
+
+    /// The rows as values of `T`.
+    pub fn parsed<T: DeserializeOwned>(&self) -> serde_json::Result<Vec<T>> {
+        self.rows.iter().map(|row| serde_json::from_str(row.get())).collect()
+    }
+
+    /// `request` with only the rows at the indexes for which `is_kept`. It has no key, because it is a new request.
+    pub fn only(&self, request: &PreviewRequest, is_kept: impl Fn(usize) -> bool) -> PreviewRequest {
+        let kept: Vec<_> = (0..self.rows.len()).filter(|at| is_kept(*at)).collect();
+        let rows = to_raw_value(&Vec::from_iter(kept.iter().map(|at| self.rows[*at]))).expect(ALWAYS_JSON);
+        let mut body = self.others.clone();
+        body.insert(self.list, &rows);
+        let lines = kept.iter().filter_map(|at| request.lines.get(*at).copied()).collect();
+        new_request(&request.method, &request.path, &body, lines)
     }
 }
 
-/// A request with these rows of counts or deliveries, and no options.
-pub(crate) fn stock_batch(counts: Vec<StockRow>) -> StockBatch {
-    StockBatch { counts, end_holds: None, accept_shortage: None, reason: None, overwrite: None }
+pub(crate) fn new_request(method: &str, path: &str, body: &impl Serialize, lines: Vec<u64>) -> PreviewRequest {
+    with_body(method, path, to_raw_value(body).expect(ALWAYS_JSON), lines)
+}
+
+fn with_body(method: &str, path: &str, body: Box<RawValue>, lines: Vec<u64>) -> PreviewRequest {
+    let method = method.to_owned();
+    PreviewRequest { method, path: path.to_owned(), body, lines, sheets: Vec::new(), key: None, if_match: None }
+}
+
+/// A request with these rows of counts or deliveries.
+pub(crate) fn stock_batch(counts: Vec<StockRow>, reason: Option<String>) -> StockBatch {
+    StockBatch { counts, end_holds: None, accept_shortage: None, reason, overwrite: None }
 }
 
 /// Splits rows into batches, such that the consecutive rows of one item are in the same batch.
@@ -85,66 +89,78 @@ pub(crate) fn batches_of_items<T>(rows: &[T], item_number: fn(&T) -> u64) -> Vec
     batches
 }
 
-/// The path and the body of the request that adds a location.
-pub fn location_request(Location { code, name, sells, priority, .. }: &Location) -> (String, LocationChange) {
-    let priority = Some(u64::from(*priority).into());
-    (format!("/v1/locations/{code}"), LocationChange { name: Some(name.clone()), priority, sells: Some(*sells) })
+pub(crate) fn location_request(location: &Location) -> PreviewRequest {
+    let http_api::json::Location { code, name, sells, priority, .. } = location.into();
+    let change = LocationChange { name: Some(name), priority: Some(u64::from(priority).into()), sells: Some(sells) };
+    new_request("PUT", &format!("/v1/locations/{code}"), &change, Vec::new())
 }
 
-/// The requests that carry out a plan, in the order in which they must be sent. The receipts of a delivery are not
-/// included.
-pub(crate) fn requests(
-    plan: &Plan<'_>,
-    shape: Shape,
-    existing: Existing,
-    locations: &[Location],
+/// The requests for a plan's counts. Each count has the figure that the plan has seen as its condition.
+pub(crate) fn count_requests(
+    counts: &[Count<'_>],
+    choices: &Choices,
+    is_shelf: bool,
+    without_committed: bool,
 ) -> Vec<PreviewRequest> {
-    let located = locations.iter().map(location_request).map(|(path, body)| request("PUT", &path, &body, Vec::new()));
-    let row = |count: &&Count<'_>| {
-        let request = CountRequest {
-            item_number: count.before.item_number,
-            location: count.location.as_deref(),
-            units: count.on_hand,
-            is_shelf: shape.is_shelf,
-            without_committed: shape.without_committed,
-            condition: Some(count.condition),
-            starts_tracking: count.starts_tracking,
-        };
-        request.row()
+    let row = |count: &&Count<'_>| StockRow {
+        item_number: Some(count.before.item_number.into()),
+        on_hand: (!is_shelf).then(|| count.on_hand.into()),
+        on_shelf: is_shelf.then(|| count.on_hand.into()),
+        if_on_hand: (!is_shelf).then(|| count.condition.into()),
+        if_on_shelf: is_shelf.then(|| count.condition.into()),
+        location: count.location.as_deref().map(Into::into),
+        without_committed: without_committed.then_some(true),
+        tracked: count.starts_tracking.then_some(true),
+        ..StockRow::default()
     };
-    let counted = batches_of_items(&plan.counts, |count| count.before.item_number).into_iter().map(|batch| {
-        let body = stock_batch(batch.iter().map(row).collect());
-        request("POST", "/v1/stock:batch", &body, batch.iter().map(|count| count.line).collect())
-    });
-    // The plan has already refused existing items. Send `keep` instead of `refuse`, so that a batch can safely be
-    // repeated at any time.
-    let existing = if existing == Existing::Refuse { Existing::Keep } else { existing };
-    let imported = [&plan.releases, &plan.steps]
-        .into_iter()
-        .flat_map(|steps| batches(steps.iter().map(|step| (step.line, row_of(step, shape)))))
-        .map(|(lines, items)| request("POST", "/v1/items:batch", &ImportBatch { items, existing }, lines));
-    located.chain(counted).chain(imported).collect()
+    let request = |batch: Vec<&Count<'_>>| {
+        let body = StockBatch {
+            end_holds: choices.reading.ends_holds.then_some(true),
+            accept_shortage: choices.reading.accepts_shortage.then_some(true),
+            ..stock_batch(batch.iter().map(row).collect(), choices.reason.clone())
+        };
+        new_request("POST", STOCK_PATH, &body, batch.iter().map(|count| count.line).collect())
+    };
+    batches_of_items(counts, |count| count.before.item_number).into_iter().map(request).collect()
 }
 
-pub(crate) fn request(method: &str, path: &str, body: &impl Serialize, lines: Vec<u64>) -> PreviewRequest {
-    let body = to_raw_value(body).expect("a struct of text and numbers is always JSON");
-    PreviewRequest { method: method.to_owned(), path: path.to_owned(), body, lines, sheets: Vec::new(), key: None }
-}
-
-/// Splits rows, each paired with its line number, into batches within the limits on rows and bytes.
-fn batches<T: Serialize>(rows: impl Iterator<Item = (u64, T)>) -> impl Iterator<Item = (Vec<u64>, Vec<T>)> {
-    let mut rows = rows.map(|(line, row)| (to_vec(&row).len() + 1, line, row)).peekable();
-    std::iter::from_fn(move || {
-        let mut lines = Vec::new();
-        let mut batch = Vec::new();
-        let mut bytes = 0;
-        while let Some((size, line, row)) =
-            rows.next_if(|(size, ..)| lines.is_empty() || lines.len() < BATCH_ROWS && bytes + size <= BATCH_BYTES)
-        {
-            bytes += size;
-            lines.push(line);
-            batch.push(row);
+/// The requests for a plan's releases and steps, in the order in which they must be sent. A request either adds items
+/// or changes them. One that adds keeps an item that has appeared meanwhile, so it can safely be repeated at any time.
+pub fn item_requests(plan: &Plan<'_>, without_committed: bool) -> Vec<PreviewRequest> {
+    let released: HashSet<_> = plan.releases.iter().map(|step| step.row.item_number).collect();
+    let mut requests = batches(&plan.releases, |step| to_vec(&row_of(step, false)));
+    let row = |step: &Step<'_>| {
+        let mut row = row_of(step, without_committed);
+        if let Some(seen) = row.if_unchanged.as_mut().filter(|_| released.contains(&step.row.item_number)) {
+            seen.sku = Some(None);
         }
-        (!lines.is_empty()).then_some((lines, batch))
-    })
+        to_vec(&row)
+    };
+    for steps in plan.steps.chunk_by(|one, next| one.before.is_some() == next.before.is_some()) {
+        requests.extend(batches(steps, row));
+    }
+    requests
+}
+
+/// Splits steps of one kind into batches within the limits on rows and bytes.
+fn batches(steps: &[Step<'_>], row: impl Fn(&Step<'_>) -> Vec<u8>) -> Vec<PreviewRequest> {
+    let existing = if steps.first().is_some_and(|step| step.before.is_some()) { "update" } else { "keep" };
+    let mut rows = steps.iter().map(|step| (step.line, row(step))).peekable();
+    let mut requests = Vec::new();
+    while rows.peek().is_some() {
+        let mut lines = Vec::new();
+        let mut body = b"{\"items\":[".to_vec();
+        while let Some((line, row)) = rows
+            .next_if(|(_, row)| lines.is_empty() || lines.len() < BATCH_ROWS && body.len() + row.len() <= BATCH_BYTES)
+        {
+            body.extend(row);
+            body.push(b',');
+            lines.push(line);
+        }
+        body.pop();
+        body.extend(format!("],\"existing\":\"{existing}\"}}").bytes());
+        let body = String::from_utf8(body).ok().and_then(|body| RawValue::from_string(body).ok());
+        requests.push(with_body("POST", ITEMS_PATH, body.expect(ALWAYS_JSON), lines));
+    }
+    requests
 }

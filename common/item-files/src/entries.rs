@@ -4,11 +4,12 @@ pub mod amount_words;
 mod composites;
 mod debts;
 mod entry;
-pub mod exponents;
+
 pub mod flags;
 pub mod images;
 mod kits;
 mod locations;
+pub mod notation;
 mod numbers;
 mod options;
 mod own_keys;
@@ -27,22 +28,19 @@ mod variants;
 use std::{
     cell::LazyCell,
     collections::{BTreeSet, HashMap, HashSet},
+    sync::Arc,
 };
 
 use catalog_model::v2::{Cursor, Sells};
 use money::Currency;
 
-pub(crate) use self::entry::Debt;
 pub use self::entry::Entry;
 use self::{composites::Composites, locations::RowJoiner, numbers::Separators, own_keys::Claims, reader::Reader};
+pub(crate) use self::{entry::Debt, prices::MAX_DECIMALS};
 use crate::{
-    AllLocations, BadRows, Faults, Options, Remedy, Sheet, ShelfMoves, WARNING,
+    AllLocations, BadRows, ChangedItems, ExistingItems, Faults, Options, Remedy, Sheet, ShelfMoves,
     mapping::field::Field,
-    messages::{
-        bad_rows::{Cause, RowError},
-        notes::Notes,
-        summary::Totals,
-    },
+    messages::{bad_rows::RowError, faults::Code, notes::Notes},
     reading::table::Line,
 };
 
@@ -60,39 +58,43 @@ pub enum Pricing {
 pub struct Entries {
     /// The entries, in the order of their rows in the file.
     pub entries: Vec<Entry>,
-    /// Sentences that tell the user how the file was interpreted.
-    pub notes: Vec<String>,
-    /// Sentences that name the columns read as price, stock and barcode, with their totals, and the skipped columns
-    /// that could have those meanings.
-    pub summary: Vec<String>,
-    /// The name of the quantity column, if it could be either a stock count or a delivery.
-    pub ambiguous_quantities: Option<String>,
     /// Pairs of an item number and an earlier price of that item. In an export without `exported_state`, such a price
     /// shows that the row is outdated.
-    pub former_prices: HashSet<(u64, u64)>,
+    pub former_prices: Arc<HashSet<(u64, u64)>>,
     /// The shelves that have moved since the [revisions](Entries::revisions) of a count sheet.
     pub moves: ShelfMoves,
-    /// Questions about the file that do not stop a script: see [`Plan::doubts`](crate::Plan::doubts).
-    pub doubts: Vec<Faults>,
     pub(crate) options: Options,
     /// The rows that were skipped because of errors.
     pub bad_rows: BadRows,
-    /// Whether stock counts will record missing units as owed. Otherwise a row that counts fewer units than are sold or
-    /// held is a bad row.
-    pub accepts_shortage: bool,
-    /// Whether stock counts will end the holds for which too few units remain.
-    pub ends_holds: bool,
+    pub(crate) answers: Answers,
     /// The keys that could be read from the skipped rows. They still take part in matching, or another row with the
     /// same SKU would take over a skipped row's item.
     pub(crate) skipped: Vec<Entry>,
-    pub(crate) is_partial: bool,
-    pub(crate) is_shelf: bool,
-    pub(crate) is_without_committed: bool,
+    /// Whether the file can only change the stock or the prices of existing items.
+    pub is_partial: bool,
+    /// Whether the quantities were counted on the shelf, and so include units that are sold and not shipped.
+    pub is_shelf: bool,
+    /// Whether the quantities are known to exclude units that are sold and not shipped.
+    pub is_without_committed: bool,
+    pub(crate) has_prices: bool,
+    pub(crate) has_stock: bool,
+    /// The file's column names, as a list for a message.
+    pub columns: String,
     pub(crate) is_own_format: bool,
     /// The error to report if stock must be written, when the store's location for that stock is unknown.
     pub(crate) no_destination: Option<Faults>,
     /// The `sells` setting and the priority of each location in the file, by the location's name.
     pub(crate) settings: HashMap<String, (Sells, Option<u32>)>,
+}
+
+/// What the plan needs to ask about a table's columns, once it has compared the rows with the store.
+#[derive(Debug, Default)]
+pub(crate) struct Answers {
+    /// The name of the quantity column, if it could be either a stock count or a delivery.
+    pub ambiguous_quantities: Option<String>,
+    pub missing_prices: Option<Faults>,
+    pub deep_cuts: Vec<Remedy>,
+    pub own_catalogue: Option<Remedy>,
 }
 
 impl Entries {
@@ -101,10 +103,13 @@ impl Entries {
         self.entries.iter().filter_map(|entry| entry.revision).collect()
     }
 
-    /// Whether the file is in the store's own format but lacks `exported_state`, which would show which items have
-    /// changed since the export.
-    pub fn is_export_without_state(&self) -> bool {
-        self.is_own_format && self.entries.iter().all(|entry| entry.exported_state.is_none())
+    /// Whether the plan needs `former_prices`: the file changes prices and is in the store's own format, but lacks
+    /// `exported_state`, which would show which items have changed since the export.
+    pub fn needs_former_prices(&self) -> bool {
+        matches!(self.options.existing, Some(ExistingItems::Update | ExistingItems::Prices))
+            && self.options.changed_items != Some(ChangedItems::Overwrite)
+            && self.is_own_format
+            && self.entries.iter().all(|entry| entry.exported_state.is_none())
     }
 }
 
@@ -127,15 +132,20 @@ impl Variant<'_> {
 }
 
 impl Sheet {
-    pub fn entries(self, pricing: Pricing) -> Result<Entries, Faults> {
+    /// Reads the items. If that succeeds, what was decided on the way is added to `told`.
+    pub(crate) fn entries(&self, pricing: Pricing, told: &mut Notes) -> Result<Entries, Faults> {
         let mapping = &self.mapping;
         let header = self.header.0;
         let mut notes = Notes::default();
         let mut bad_rows = BadRows::new(self.options.skips_bad_rows, mapping.places.clone());
+        bad_rows.other_roles = self.other_roles();
         let composites = Composites::find(mapping, &self.lines, &mut notes);
         let variants = self.variants(composites.as_ref(), &mut notes, &mut bad_rows)?;
-        mapping.check_doubts(header, &self.lines)?;
-        let warning = match prices::check_currency(&self, &variants, pricing) {
+        mapping.check_doubts(header, &self.lines, &self.options).map_err(|mut faults| {
+            faults.remedies.extend(self.as_header.clone().filter(|_| faults.code == Code::NoMeanings));
+            faults
+        })?;
+        let currency = match prices::check_currency(self, &variants, pricing, &mut notes) {
             Err(other) if matches!(pricing, Pricing::Store(Some(_))) => return Err(other),
             // An error about the store's missing currency is reported last, so that it does not hide the questions
             // about the file.
@@ -145,7 +155,7 @@ impl Sheet {
             // Refuse to skip a malformed row here: the next row with the same name would take over its item.
             bad_rows.check(false)?;
         }
-        let mut reader = Reader::new(&self, pricing, Separators::of(&self, &variants, pricing)?, notes, &variants);
+        let mut reader = Reader::new(self, pricing, Separators::of(self, &variants, pricing)?, notes, &variants);
         reader.composites = composites.unwrap_or_default().kits;
         let mut entries = Vec::with_capacity(variants.len());
         let mut keys = Claims::default();
@@ -160,7 +170,7 @@ impl Sheet {
         for variant in variants {
             let mut add = |entry| -> Result<(), RowError> {
                 let first = if let Some(joiner) = &mut joiner {
-                    joiner.join(&mut entries, entry, &mapping.places)?
+                    joiner.join(&mut entries, entry, &mapping.places, &self.options)?
                 } else {
                     Some(entry)
                 };
@@ -173,11 +183,11 @@ impl Sheet {
                 Ok(())
             };
             let mut entry = Entry { line: variant.line.number, ..Entry::default() };
-            let identified = reader.identify(variant, &mut entry).map_err(RowError::from);
+            let identified = reader.identify(variant, &mut entry);
             let read = identified.and_then(|()| reader.complete(variant, entry.clone()));
             if let Err(mut why) = read.and_then(&mut add) {
-                if why.cause == Cause::NoOwnKey && identical.contains(&entry.line) {
-                    why.cause = Cause::Identical;
+                if why.code == Code::NoOwnKey && identical.contains(&entry.line) {
+                    why.code = Code::Identical;
                 }
                 bad_rows.add(entry.line, mapping.label(variant.line), why);
                 bad_keys.insert(entry.key(), entry.line);
@@ -188,8 +198,11 @@ impl Sheet {
             // Refuse to skip a bad row without a key: its units may belong to any item's sum over locations.
             bad_rows.check(false)?;
         }
-        let has_bad_row = |entry: &mut Entry| bad_rows.skips_too(entry.line, entry.label(), bad_keys.get(&entry.key()));
-        skipped.extend(entries.extract_if(.., has_bad_row));
+        if !bad_keys.is_empty() {
+            let has_bad_row =
+                |entry: &mut Entry| bad_rows.skips_too(entry.line, entry.label(), bad_keys.get(&entry.key()));
+            skipped.extend(entries.extract_if(.., has_bad_row));
+        }
         let stock =
             [Field::Quantity, Field::OnHand].into_iter().find(|field| mapping.has(*field) && !mapping.is_delivery);
         bad_rows.wrong_stock = stock.and_then(|field| self.skipping(field, "is not the stock"));
@@ -206,28 +219,28 @@ impl Sheet {
             }
         }
         let settings = self.location_settings()?;
-        let mut doubts: Vec<_> = self.doubts.iter().chain(&self.headings).cloned().collect();
-        doubts.extend(mapping.doubt_about_title(header, &self.lines));
-        let warnings = warning?.into_iter().chain(doubts.iter().map(|doubt| format!("{WARNING}{}", doubt.first[0].1)));
-        let warnings = warnings.chain(mapping.warnings(&self.lines));
-        let notes = warnings
-            .chain(reader.notes.sentences(&mapping.places))
-            .chain(reader.remarks.sentences(&mapping.places))
-            .collect();
-        Ok(Entries {
-            summary: self.summary(&entries, pricing),
+        Faults::ask_all(self.headings.clone().into_iter().chain(mapping.doubt_about_title(header, &self.lines)))?;
+        currency?;
+        mapping.warn(&self.lines, told);
+        told.absorb(reader.notes);
+        let answers = Answers {
             ambiguous_quantities: mapping.ambiguous_quantities(),
-            former_prices: HashSet::new(),
+            missing_prices: mapping.ask_for_missing_prices(header, &self.lines),
+            deep_cuts: mapping.answers_to_deep_cuts(&self.lines),
+            own_catalogue: mapping.as_own_catalogue(),
+        };
+        Ok(Entries {
+            answers,
+            former_prices: Arc::default(),
             moves: ShelfMoves::default(),
-            doubts,
             options: self.options.clone(),
             bad_rows,
-            accepts_shortage: false,
-            ends_holds: false,
             skipped,
             entries,
-            notes,
-            is_partial: self.is_partial(),
+            is_partial: mapping.is_partial(),
+            has_prices: mapping.has_prices(),
+            has_stock: mapping.has_stock(),
+            columns: mapping.found(),
             is_shelf: mapping.is_shelf,
             is_without_committed: mapping.is_without_committed,
             is_own_format: self.is_own_format(),
@@ -240,56 +253,36 @@ impl Sheet {
     /// else.
     fn skipping(&self, field: Field, condition: &str) -> Option<Remedy> {
         let condition = format!("if {} {condition}", self.mapping.quoted(&[*self.mapping.fields.get(&field)?], ""));
-        let remedy = Remedy::new("--column", format!("{}=", field.name()?), condition);
+        let remedy = Remedy::new("column", format!("{}=", field.name()?), condition);
         (!self.is_own_format()).then_some(remedy)
     }
 
-    fn summary(&self, entries: &[Entry], pricing: Pricing) -> Vec<String> {
-        let mut totals = Totals::default();
-        let mut columns = self.mapping.essential_columns(&self.lines);
-        entries.iter().for_each(|entry| totals.add(entry.cost, entry.on_hand, entry.barcode().is_some()));
-        let is_minor = self.mapping.has(Field::Cost);
-        if is_minor && !matches!(pricing, Pricing::Store(Some(_))) {
-            columns[0] += " in minor units";
+    /// The answers that a bad row is the header or a heading, each with the rows that it would explain.
+    fn other_roles(&self) -> Vec<(HashSet<u64>, Remedy)> {
+        let mut roles = Vec::from_iter(self.as_header.clone().map(|remedy| ([self.header.0].into(), remedy)));
+        if self.mapping.format.is_generic() && self.mapping.has(Field::Title) {
+            let lines = self.lines.iter().filter(|line| line.has_one_cell()).map(|line| line.number).collect();
+            roles.push((lines, Remedy::new("heading_rows", "groups", "if each row with just one cell is a heading")));
         }
-        let price = |amount: u64| match pricing {
-            Pricing::Store(Some(currency)) => currency.format(amount),
-            _ if is_minor => amount.to_string(),
-            _ => {
-                let unit = 10_u64.pow(prices::MAX_DECIMALS.into());
-                format!("{}.{:04}", amount / unit, amount % unit).trim_end_matches('0').trim_end_matches('.').to_owned()
-            }
-        };
-        [totals.sentences(columns, price), self.mapping.skipped_candidates(&self.lines)].concat()
+        roles
     }
 
     /// Reads only what identifies each item, for [`find_items`](crate::find_items).
-    pub fn keys(self) -> Result<Vec<Entry>, Faults> {
+    pub fn keys(&self) -> Result<Vec<Entry>, Faults> {
         let mut bad_rows = BadRows::default();
         let composites = Composites::find(&self.mapping, &self.lines, &mut Notes::default());
         let variants = self.variants(composites.as_ref(), &mut Notes::default(), &mut bad_rows)?;
         bad_rows.check(false)?;
-        let mut reader = Reader::new(&self, Pricing::FormOnly, Separators::default(), Notes::default(), &variants);
+        let mut reader = Reader::new(self, Pricing::FormOnly, Separators::default(), Notes::default(), &variants);
         let mut entries = Vec::with_capacity(variants.len());
-        let mut faults = Faults::default();
         for variant in variants {
             let mut entry = Entry { line: variant.line.number, ..Entry::default() };
             match reader.identify(variant, &mut entry) {
                 Ok(()) => entries.push(entry),
-                Err(why) => faults.add(entry.line, why),
+                Err(why) => bad_rows.add(entry.line, "", why),
             }
         }
-        if faults.count > 0 { Err(faults) } else { Ok(entries) }
-    }
-
-    /// Whether a table of no known format cannot be imported until the user says what its identical rows mean.
-    pub fn has_identical_items(self) -> bool {
-        let is_asked = |faults: &Faults| faults.remedies.iter().any(|one| one.arguments[0] == "--identical-rows");
-        self.mapping.format.is_generic()
-            && !self.mapping.identical_rows(&self.lines).is_empty()
-            && self
-                .entries(Pricing::FormOnly)
-                .is_err_and(|faults| is_asked(&faults) || faults.further.iter().any(is_asked))
+        bad_rows.check(false).map(|()| entries)
     }
 
     /// The well-formed rows that describe items. Malformed rows are added to `bad_rows`.

@@ -1,7 +1,7 @@
 //! Reads and writes item files, in the forms in which people, spreadsheets and shop systems save them.
 //!
-//! [`Rows`] streams a CSV file with the store's five columns, one row at a time. Every other file is held in memory,
-//! because its rows depend on each other. It passes through these modules:
+//! Every file passes through the same steps. [`ItemFile`] takes a large file in the store's own format through them in
+//! chunks, and any other file as a whole, because its rows depend on each other.
 //!
 //! 1. `reading` turns its bytes into a header and rows of cells.
 //! 2. `mapping` decides what each column means, which gives a [`Sheet`]. Formats are declared in `mapping/formats.rs`.
@@ -20,6 +20,7 @@
 mod columns;
 mod entries;
 mod item_fields;
+mod item_file;
 mod mapping;
 mod messages;
 mod options;
@@ -30,26 +31,27 @@ mod writing;
 pub use columns::COLUMNS;
 pub use encoding_rs::Encoding;
 pub use entries::parts::{parse_parts, sets_parts, write_parts};
-pub use entries::values::check_cost_currency;
+
 pub use entries::{Entries, Entry, Pricing};
 pub use item_fields::{Access, Form, ITEM_FIELDS, ItemField, plain_fields};
+pub use item_file::ItemFile;
 pub use mapping::field::{ColumnChoice, field_names};
 pub use mapping::sheet::Sheet;
 pub use messages::bad_rows::BadRows;
 pub use messages::escaping::escaped;
-pub use messages::faults::{Faults, Remedy, TOLD, Unreadable};
-pub use messages::notes::WARNING;
+pub use messages::faults::{Code, Faults, Remedy, Setting, TOLD, Unreadable};
+pub use messages::notes::{Note, Notes};
 pub use messages::outline::{Outline, OutlineColumn, OutlineRow, OutlineSheet, Role};
 pub use money::Currency;
-pub use options::{AllLocations, BlankStock, ChangedItems, CountKind, HeaderRow, Options, ZeroPrice};
+pub use options::{
+    AllLocations, BlankStock, ChangedItems, CountKind, ExistingItems, HeaderRow, Options, StockUse, ZeroPrice,
+};
 pub use plan::shelf_moves::ShelfMoves;
 pub use plan::stored_item::StoredItem;
-pub use plan::{Count, KIT_QUANTITIES, Plan, REVERTED_PRICES, Receipt, Step, find_items, is_large_change, loose_key};
+pub use plan::{Count, Plan, Receipt, Step, difference, find_items, loose_key};
 pub use reading::heading_rows::HeadingRows;
 pub use reading::places::Places;
-pub use reading::raw_sheet::RawSheet;
-pub use reading::rows::{Found, Row, Rows};
-pub use reading::text::is_unicode;
+
 pub use writing::count_sheet::CountSheet;
 pub use writing::export::ExportColumns;
 pub use writing::write::{CsvRow, For, write_header, write_row};

@@ -15,6 +15,7 @@ pub mod location_codes;
 mod locations;
 pub mod looks;
 mod offers;
+mod prices;
 pub mod sheet;
 mod support;
 mod variants;
@@ -25,7 +26,7 @@ use catalog_model::v2::{self, LocationCode};
 
 pub use self::locations::LocationColumns;
 use crate::{
-    AllLocations, ColumnChoice, Faults, Options, Outline, Places, Unreadable,
+    AllLocations, Code, ColumnChoice, Faults, Notes, Options, Outline, Places, Unreadable,
     mapping::{
         field::{Field, Target},
         formats::{FORMATS, Format, Rule, UNREADABLE, Variants, woocommerce},
@@ -64,6 +65,8 @@ pub struct Mapping {
     /// The titles that several variants share, in a table that has no column of handles.
     pub product_titles: HashSet<String>,
     pub is_delivery: bool,
+    /// Whether the user has said that the file is a price list or a count.
+    only_updates: bool,
     is_probe: bool,
     pub names: Vec<String>,
     normalized: Vec<String>,
@@ -76,8 +79,8 @@ pub struct Mapping {
     repeating_sku: Option<usize>,
     /// The columns whose fields a file without titles does not change.
     unchanged: Vec<usize>,
-    /// Sentences about what was decided by the rows' values.
-    remarks: Vec<String>,
+    /// What was decided by the rows' values.
+    remarks: Notes,
     pub fields: BTreeMap<Field, usize>,
     /// Further columns for a field, which supply its value in rows where its main column is empty.
     fallbacks: BTreeMap<Field, Vec<usize>>,
@@ -86,6 +89,10 @@ pub struct Mapping {
     pub attributes: BTreeMap<String, Vec<usize>>,
     /// The fields that the user has decided with `--column`, whether by naming a column or by choosing no column.
     chosen: Vec<Field>,
+    /// The fields for which the user has named a column.
+    named: Vec<Field>,
+    /// All columns that the format has for stock, at any location, whether or not they are read.
+    pub stock_columns: Vec<usize>,
     /// Whether titles are used as the items' keys, because the file has no other key.
     pub is_title_key: bool,
     is_translated: bool,
@@ -104,8 +111,6 @@ pub struct Mapping {
     pub destination: Result<Option<LocationCode>, Faults>,
     /// The name of the one location in the file whose stock is read.
     location: Option<String>,
-    /// The warning that the file's stock at other locations is left out.
-    left_out: Option<String>,
 }
 
 /// The currency in a column's name, as in `Price (EUR)` or `Price €`.
@@ -160,7 +165,8 @@ impl Mapping {
             format,
             variants: format.variants,
             product_titles: HashSet::new(),
-            is_delivery: options.is_delivery,
+            is_delivery: options.is_delivery(),
+            only_updates: options.only_updates(),
             is_probe: options.is_probe,
             ignored: (names.len() - added..names.len()).collect(),
             names,
@@ -169,12 +175,14 @@ impl Mapping {
             false_barcodes: HashMap::new(),
             repeating_sku: None,
             unchanged: Vec::new(),
-            remarks: Vec::new(),
+            remarks: Notes::default(),
             fields: BTreeMap::new(),
             fallbacks: BTreeMap::new(),
             options: Vec::new(),
             attributes: BTreeMap::new(),
             chosen: options.columns.iter().filter_map(field_of).collect(),
+            named: Vec::new(),
+            stock_columns: Vec::new(),
             is_title_key: false,
             is_translated: false,
             are_numbers_codes: false,
@@ -184,9 +192,8 @@ impl Mapping {
             is_without_committed: false,
             destination: Ok(None),
             location: None,
-            left_out: None,
         };
-        let assigned = mapping.assign(lines, options, store);
+        let assigned = mapping.assign(header, lines, options, store);
         let is_unusual = outline.needs_review || assigned.is_err();
         let fill_in = |mapping: &Self, outline: &mut Outline| {
             mapping.fill_in(outline);
@@ -194,10 +201,11 @@ impl Mapping {
         };
         // Fill in the outline now, so that an error or a question comes with the meanings found so far.
         fill_in(&mapping, outline);
-        assigned.map_err(refuse)?;
-        let ask = |(why, remedies)| Faults::question(header, why, remedies);
+        assigned?;
+        let ask = |(why, remedies)| Faults::question(Code::Location, header, why, remedies);
         let options = &mapping.with_store_locations(lines, options, store);
         outline.locations = mapping.location_names(lines);
+        mapping.stock_columns = mapping.all_stock_columns();
         mapping.locate(lines, options).map_err(ask)?;
         mapping.destination = mapping.find_destination(options, store).map_err(ask);
         mapping.settle_count(options).map_err(refuse)?;
@@ -207,11 +215,11 @@ impl Mapping {
         }
         if let Err(why) = mapping.find_key(lines) {
             let why = format!("{why}; the columns are: {}", mapping.found());
-            return Err(Faults { lacks_meanings: true, ..refuse(why) });
+            return Err(Faults::question(Code::NoMeanings, header, why, Vec::new()));
         }
         mapping.settle_parts(lines);
         mapping.limit_if_delivery();
-        mapping.limit_if_partial();
+        mapping.limit_if_partial(options);
         fill_in(&mapping, outline);
         Ok(mapping)
     }
@@ -230,6 +238,15 @@ impl Mapping {
 
     pub fn has_any(&self, fields: &[Field]) -> bool {
         fields.iter().any(|field| self.has(*field))
+    }
+
+    /// Whether the file can only change the stock or the prices of existing items.
+    pub fn is_partial(&self) -> bool {
+        self.only_updates || !self.has(Field::Title)
+    }
+
+    pub fn has_prices(&self) -> bool {
+        self.has_any(&[Field::Cost, Field::Price, Field::SalePrice, Field::LocalPrice])
     }
 
     pub fn has_stock(&self) -> bool {
@@ -307,11 +324,18 @@ impl Mapping {
         }
     }
 
-    /// For a file without titles, drops all fields except keys, stock and prices, because such a file updates existing
-    /// items without `--existing update`.
-    fn limit_if_partial(&mut self) {
+    /// For a price list, a count or a file without titles, drops all fields except keys, stock and prices. A title
+    /// stays, to check that a row is about its item.
+    fn limit_if_partial(&mut self, options: &Options) {
         use Field::*;
-        if !self.has(Title) && !self.is_delivery {
+        if !options.reads_prices() {
+            self.fields.retain(|field, _| !matches!(field, Cost | Price | SalePrice | LocalPrice | Currency));
+        }
+        if !options.reads_stock() {
+            self.fields.retain(|field, _| !matches!(field, Quantity | NewQuantity | OnHand | Held | Expected));
+            self.location_columns.clear();
+        }
+        if self.is_partial() && !self.is_delivery {
             let others =
                 [Barcode, Topic, PerCustomer, Tracked, InStock, OnSale, Status, Archived, OpensAt, Attributes, Parts];
             let is_dropped = |field: &Field| others.contains(field) || matches!(field, Plain(_));

@@ -2,8 +2,9 @@
 
 pub mod bad_rows;
 pub mod escaping;
+pub mod examples;
 pub mod faults;
 pub mod notes;
 pub mod outline;
-pub mod remarks;
+
 pub mod summary;

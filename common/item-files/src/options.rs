@@ -7,9 +7,16 @@ use money::Decimal;
 
 use crate::{ColumnChoice, HeadingRows};
 
-/// The user's options for reading a file.
+/// The user's options: what the file is for, and how to read it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Options {
+    pub existing: Option<ExistingItems>,
+    pub stock: Option<StockUse>,
+    /// Whether counts record missing units as owed. Otherwise a row that counts fewer units than are sold or held is
+    /// a bad row.
+    pub accepts_shortage: bool,
+    /// Whether counts end the holds for which too few units remain.
+    pub ends_holds: bool,
     pub columns: Vec<ColumnChoice>,
     /// The encoding of a text file that has no byte-order mark.
     pub encoding: Option<&'static Encoding>,
@@ -34,8 +41,7 @@ pub struct Options {
     pub hides_unknown_status: bool,
     pub blank_stock: Option<BlankStock>,
     pub changed_items: Option<ChangedItems>,
-    /// Whether the file is a delivery: its quantities are added to the stock, and no other values are imported.
-    pub is_delivery: bool,
+
     /// Whether a delivery contains the units that were already on sale as promised (preorder) units.
     pub has_arrived: Option<bool>,
     pub zero_price: Option<ZeroPrice>,
@@ -47,6 +53,10 @@ pub struct Options {
     pub ignores_stock_words: bool,
     /// Whether a row whose price or quantity is not a number is imported without that value.
     pub clears_bad_values: bool,
+    /// Whether a title is cut to its first line, and to the length that the store accepts.
+    pub shortens_titles: bool,
+    /// Whether an item whose rows have different prices gets the highest.
+    pub takes_highest_price: bool,
     /// Whether cells to the right of a text file's last heading are accepted as columns without headings.
     pub reads_extra_cells: bool,
     /// Whether this is a trial reading that skips the columns in question, only to discover further questions.
@@ -58,6 +68,48 @@ pub struct Options {
     pub heading_rows: Vec<HeadingRows>,
     /// Whether a row that repeats an earlier row exactly is left out.
     pub drops_identical_rows: bool,
+}
+
+impl Options {
+    /// Whether the file's quantities are added to the stock, and no other values are imported.
+    pub fn is_delivery(&self) -> bool {
+        matches!(self.stock, Some(StockUse::Add | StockUse::AddAgain))
+    }
+
+    /// Whether the file is a price list or a count, which adds no items and changes no texts.
+    pub(crate) fn only_updates(&self) -> bool {
+        self.existing == Some(ExistingItems::Prices) || !self.reads_prices() && !self.is_delivery()
+    }
+
+    pub(crate) fn reads_prices(&self) -> bool {
+        !self.is_delivery() && (self.existing.is_some() || self.stock != Some(StockUse::Set))
+    }
+
+    pub(crate) fn reads_stock(&self) -> bool {
+        self.existing != Some(ExistingItems::Prices) || self.stock == Some(StockUse::Set)
+    }
+}
+
+/// What an import does with the items that the store has already, apart from their stock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ExistingItems {
+    Refuse,
+    /// They stay as they are, and the other rows are added.
+    Keep,
+    /// They get the file's prices, and the other rows are skipped.
+    Prices,
+    /// They get the values of all columns, and the other rows are added.
+    Update,
+}
+
+/// What a file's quantities do to the stock of existing items.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum StockUse {
+    Keep,
+    Set,
+    Add,
+    /// As `Add`, although a recent delivery had mostly the same rows.
+    AddAgain,
 }
 
 /// Where the user says that the header is.
@@ -88,7 +140,7 @@ pub enum ZeroPrice {
     Missing,
 }
 
-/// How an import treats a new item whose stock cell is empty.
+/// How an import treats a new item for which the file has no quantity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BlankStock {
     Zero,

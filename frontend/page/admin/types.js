@@ -106,6 +106,10 @@
  * @property {Array<string>} summary
  * @property {Array<string>} warnings
  * @property {Array<string>} notes
+ * @property {Array<PreviewChoice>} [alternatives]
+ * @property {Array<string>} [plan]
+ * @property {StorePosition} [position]
+ * @property {string} [undoes]
  * @property {Array<string>} image_origins
  * @property {number} added
  * @property {number} updated
@@ -264,10 +268,18 @@
  */
 
 /**
+ * @typedef {object} PreviewChange
+ * @property {string} field
+ * @property {string} from
+ * @property {string} to
+ */
+
+/**
  * @typedef {object} PreviewChoice
  * @property {string} condition
  * @property {string} parameter
  * @property {string} value
+ * @property {Array<PreviewParameter>} [also]
  * @property {Array<string>} examples
  * @property {boolean} suggested
  */
@@ -279,6 +291,7 @@
  * @property {string} [key]
  * @property {Array<string>} [examples]
  * @property {Array<string>} [meanings]
+ * @property {Array<string>} [sheets]
  */
 
 /**
@@ -298,7 +311,14 @@
  */
 
 /**
+ * @typedef {object} PreviewParameter
+ * @property {string} parameter
+ * @property {string} value
+ */
+
+/**
  * @typedef {object} PreviewQuestion
+ * @property {string} [code]
  * @property {Array<PreviewError>} errors
  * @property {number} error_count
  * @property {Array<PreviewChoice>} choices
@@ -323,6 +343,7 @@
  * @property {Array<number>} lines
  * @property {Array<string>} [sheets]
  * @property {string} [key]
+ * @property {string} [if_match]
  */
 
 /**
@@ -332,6 +353,7 @@
  * @property {string} action
  * @property {string} title
  * @property {string} detail
+ * @property {Array<PreviewChange>} [changes]
  */
 
 /**
@@ -512,6 +534,12 @@
  * @property {string} [time]
  * @property {string} [line]
  * @property {string} [location]
+ */
+
+/**
+ * @typedef {object} StorePosition
+ * @property {string} changes
+ * @property {string} journal
  */
 
 /**

@@ -46,13 +46,14 @@ export async function tryOnce(path, options = {}) {
 }
 
 /** `file` is an upload, in place of a `body`. It may take any time. `isRepeated`: the key was sent before. */
-async function call(path, sent, { method = "GET", body, file, key, signal, minRevision, mayRetry, isRepeated }) {
+async function call(path, sent, { method = "GET", body, file, key, ifMatch, signal, minRevision, mayRetry, isRepeated }) {
   let answer = null;
   let failedAt;
   const send = async (_url, request) => {
     answer = null;
     const headers = { accept: "application/json", ...Object.fromEntries(new Headers(request.headers)), ...sent };
     if (minRevision) headers["x-min-revision"] = minRevision;
+    if (ifMatch) headers["if-match"] = ifMatch;
     if (file) headers["content-type"] = "application/octet-stream";
     const response = await fetch(path, { ...request, method, headers, body: file ?? request.body, cache: "no-store" });
     const text = await response.text();

@@ -3,11 +3,10 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use catalog_model::v2::{Cursor, Data, ItemQuery, JournalQuery, ReadScope, SaleFilter, Shop};
+use catalog_model::v2::{Data, ItemQuery, ReadScope, SaleFilter, Shop};
 use futures::{StreamExt, TryStreamExt, stream};
 use http_api::{
     backend::{Backend, ReadOptions, request::Call},
-    journal::read_page,
     locations::{of_shop, parse_code},
     refusals::{BAD_REQUEST, no_such_location},
     response::{Handled, Refused},
@@ -16,7 +15,7 @@ use hyper::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use import_plan::{parse_decimal, stored};
 use item_files::{CountSheet, Currency, ExportColumns, For};
 
-use super::item_pages::{pages, read_shop, with_origin};
+use super::item_pages::{newest_entry, pages, read_shop, with_origin};
 use crate::{
     front::Front,
     reply::{self, CutShort},
@@ -86,13 +85,6 @@ async fn has_any(front: &Front, min_revision: u64, filter: fn(&mut ItemQuery)) -
         Data::Items { items, .. } => Ok(!items.is_empty()),
         _ => Err(Refused::unexpected_data()),
     }
-}
-
-/// The cursor of the journal's newest entry, and the revision at which it was read.
-async fn newest_entry(front: &Front, min_revision: u64) -> Result<(Cursor, u64), Refused> {
-    let options = ReadOptions { linearizable: false, min_revision };
-    let (page, origin) = read_page(front, &JournalQuery::new(None, 1, true), options, front.deadline()).await?;
-    Ok((page.entries.first().map_or(Cursor::START, |entry| entry.cursor), origin.revision))
 }
 
 fn known_location(shop: &Shop, code: &str) -> Result<String, Refused> {

@@ -2,21 +2,26 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use catalog_model::v2::{Cursor, JournalQuery};
+use bytes::Bytes;
+use catalog_model::v2::{ChangeCursor, ChangeQuery, Cursor, Data, JournalQuery, ReadScope};
+use futures::{Stream, StreamExt, stream};
 use http_api::{
     backend::{Backend, ReadOptions, request::Call},
     journal::{parse_query, read_page},
-    json::to_vec,
+    json::{JournalEntry, StorePosition, to_vec},
     page::MAX_PAGE,
     refusals::{BAD_REQUEST, CURSOR_GONE, OVERLOADED},
     response::{Handled, Refused},
 };
 use hyper::StatusCode;
-use import_plan::{Choices, MoveReader, PastDeliveries, StoreFacts};
+use import_plan::{
+    Choices, MoveReader, PastDeliveries, StoreFacts,
+    record::{Header, OTHER_HISTORY},
+};
 use item_files::ShelfMoves;
 use tokio::time::{Instant, timeout};
 
-use super::item_pages::{pages, read_shop, with_origin};
+use super::item_pages::{newest_entry, pages, read_shop, with_origin};
 use crate::{file_reader, front::Front, reply};
 
 /// The maximum size of an uploaded item file, in bytes.
@@ -40,11 +45,27 @@ pub async fn preview(front: &Arc<Front>, mut call: Call) -> Handled {
         timeout(QUEUE_TIMEOUT, front.file_reading.lock()).await.map_err(|_| busy("another file is being read"))?;
     let (shop, origin) = read_shop(front).await?;
     let locations = http_api::locations::of_shop(&shop).iter().map(Into::into).collect();
-    let deliveries =
-        if choices.reading.is_delivery { deliveries(front, origin.revision).await? } else { PastDeliveries::default() };
+    let deliveries = if choices.reading.is_delivery() {
+        deliveries(front, origin.revision).await?
+    } else {
+        PastDeliveries::default()
+    };
     let currency = shop.currency.as_deref().map(Into::into);
-    let mut store = StoreFacts { currency, locations, deliveries, moves: None };
+    let changes = end_of_changes(front, None, origin.revision).await?.ok_or_else(Refused::unexpected_data)?;
+    let (journal, _) = newest_entry(front, origin.revision).await?;
+    let position = StorePosition { changes: changes.to_string(), journal: journal.to_string() };
+    let mut store = StoreFacts { currency, locations, position, deliveries, moves: None };
     let items = || pages(front.clone(), origin.revision, |items| to_vec(&items));
+    if let Some(header) = Header::of(&file) {
+        let preview = match own_history(front, &header.position, origin.revision).await? {
+            Some(since) => {
+                let input = journal_pages(front.clone(), since, origin.revision).chain(items());
+                file_reader::read((file, query), store, input).await?
+            }
+            None => to_vec(&import_plan::preview_undo(Err(OTHER_HISTORY.to_owned()), None)),
+        };
+        return Ok(with_origin(front, origin, reply::json(StatusCode::OK, preview)));
+    }
     let mut preview = file_reader::read((file.clone(), query.clone()), store.clone(), items()).await?;
     // Only the child can find a count sheet's revisions, and only this process can read the journal.
     if let Ok(revisions) = serde_json::from_slice::<BTreeSet<Cursor>>(&preview) {
@@ -52,6 +73,48 @@ pub async fn preview(front: &Arc<Front>, mut call: Call) -> Handled {
         preview = file_reader::read((file, query), store, items()).await?;
     }
     Ok(with_origin(front, origin, reply::json(StatusCode::OK, preview)))
+}
+
+/// The cursor at the end of the feed of changed items. `None` if `after` is from another store, or from before a
+/// restore.
+async fn end_of_changes(
+    front: &Front,
+    after: Option<ChangeCursor>,
+    min_revision: u64,
+) -> Result<Option<ChangeCursor>, Refused> {
+    let options = ReadOptions { linearizable: false, min_revision };
+    let read = front.read(ReadScope::Changes(ChangeQuery::new(after, 0)), options, front.deadline()).await?;
+    let Data::Changes(page) = read.ready()?.data else { return Err(Refused::unexpected_data()) };
+    Ok(page.map(|page| page.next))
+}
+
+/// The journal's cursor at `position`, or `None` if that is not of this store's history.
+async fn own_history(front: &Front, position: &StorePosition, min_revision: u64) -> Result<Option<Cursor>, Refused> {
+    let (Ok(changes), Ok(journal)) = (position.changes.parse(), position.journal.parse()) else { return Ok(None) };
+    Ok(end_of_changes(front, Some(changes), min_revision).await?.map(|_| journal))
+}
+
+/// The journal after `since`, as a JSON array for each page, and then `null`.
+fn journal_pages(
+    front: Arc<Front>,
+    since: Cursor,
+    min_revision: u64,
+) -> impl Stream<Item = Result<Bytes, Refused>> + Send {
+    let pages = stream::try_unfold(Some(since), move |after| {
+        let front = front.clone();
+        async move {
+            let Some(after) = after else { return Ok(None) };
+            let options = ReadOptions { linearizable: false, min_revision };
+            let (page, _) =
+                read_page(&*front, &JournalQuery::new(Some(after), MAX_PAGE, false), options, front.deadline()).await?;
+            let next = page.more.then_some(page.next);
+            let rows = page.entries.len();
+            let work =
+                Box::new(move || to_vec(&page.entries.iter().map(JournalEntry::from).collect::<Vec<_>>()).into());
+            Ok(Some((front.render(rows, front.deadline(), work).await?, next)))
+        }
+    });
+    pages.chain(stream::iter([Ok(Bytes::from_static(b"null"))]))
 }
 
 /// Reads which shelves have moved since the `revisions` of a count sheet.

@@ -5,11 +5,12 @@ use std::sync::Arc;
 use bytes::Bytes;
 use catalog_model::{
     protocol::CHUNK,
-    v2::{Data, ItemQuery, ReadScope, SaleFilter, Shop},
+    v2::{Cursor, Data, ItemQuery, JournalQuery, ReadScope, SaleFilter, Shop},
 };
 use futures::{Stream, stream};
 use http_api::{
     backend::{Backend, Origin, ReadOptions},
+    journal::read_page,
     json::Item,
     refusals::{UNAVAILABLE, upgrade_required},
     response::Refused,
@@ -62,4 +63,11 @@ pub fn pages(
             Ok(Some((front.render(rows, front.deadline(), work).await?, more.then_some(query))))
         }
     })
+}
+
+/// The cursor of the journal's newest entry, and the revision at which it was read.
+pub async fn newest_entry(front: &Front, min_revision: u64) -> Result<(Cursor, u64), Refused> {
+    let options = ReadOptions { linearizable: false, min_revision };
+    let (page, origin) = read_page(front, &JournalQuery::new(None, 1, true), options, front.deadline()).await?;
+    Ok((page.entries.first().map_or(Cursor::START, |entry| entry.cursor), origin.revision))
 }

@@ -179,10 +179,10 @@ fn a_preview_names_every_change_of_a_profile() {
     let preview = |patch: &ProfilePatch| {
         let mut row = NewItem::new(None, "".into(), "".into(), 0, 0);
         row.profile = Some(Box::new(patch.clone()));
-        import_plan::words::changes(&StoredItem::default(), &row, |cost| cost.to_string())
+        import_plan::words::joined(&import_plan::words::changes(&StoredItem::default(), &row, None))
     };
-    // Attributes are only named, and an import removes them one by one.
-    assert_uses_all_fields(preview, &["attributes.1", "clear_attributes"]);
+    // An import removes attributes one by one.
+    assert_uses_all_fields(preview, &["clear_attributes"]);
 }
 
 #[tokio::test]

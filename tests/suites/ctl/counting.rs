@@ -76,7 +76,8 @@ async fn an_unclear_count_asks_a_person_and_refuses_a_program() {
     run(cluster, "buy 1x2").await.expect(0);
     for text in FILES {
         let line = format!("import {} --existing update --stock set", file(cluster, "count.csv", text));
-        at_terminal(cluster, &line, "").await.expect(1).says("--count without-committed");
+        at_terminal(cluster, &line, "").await.expect(1).says("b) if sold units were left out");
+        run(cluster, &line).await.expect(1).says("--count without-committed");
         assert_eq!(preview(cluster, text).await["choices"][0]["value"], "on-shelf");
     }
     assert_eq!(shop.post("/v1/stock:batch", count).await.expect(409).json()["type"], "/problems/count-unclear");

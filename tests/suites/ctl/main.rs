@@ -18,6 +18,7 @@ mod searching;
 mod selling;
 mod shop;
 mod shortages;
+mod undo;
 mod warehouse;
 mod watching;
 
@@ -76,6 +77,7 @@ fn command(cluster: &TestCluster, arguments: &[&str]) -> Command {
     let mut command = Command::new(binaries().expect("built programs").join("catalogctl"));
     command.env_remove("CATALOG_STORE_ADDRESS").env_remove("CATALOG_STORE_CONFIG");
     command.args(["-c", &cluster.cluster.selector]).args(arguments);
+    command.env("XDG_STATE_HOME", &cluster.cluster.run_dir);
     command.stdin(Stdio::null()).kill_on_drop(true);
     command
 }
@@ -97,6 +99,7 @@ pub async fn at_terminal(cluster: &TestCluster, line: &str, answer: &str) -> Run
     let mut shell = Command::new("sh");
     shell
         .env("PROGRAM", binaries().expect("built programs").join("catalogctl"))
+        .env("XDG_STATE_HOME", &cluster.cluster.run_dir)
         .env("LAYOUT", &cluster.cluster.selector);
     Run::of(&shell.env_remove("CATALOG_STORE_ADDRESS").args(["-c", &script]).output().await.expect("a shell"))
 }

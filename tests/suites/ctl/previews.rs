@@ -68,7 +68,10 @@ async fn both_imports_give_the_same_store() {
         (shopify(|n| n, "12.50"), &[]),
         (shopify(|n| 1199 - n, "13.00"), &[("existing", "update")]),
         (SQUARE.to_owned(), &[("locations", "all")]),
-        ("Nr;Bestand\n005;77\nnone;1\n".to_owned(), &[("column", "sku=Nr"), ("column", "quantity=Bestand")]),
+        (
+            "Nr;Bestand\n005;77\nnone;1\n".to_owned(),
+            &[("column", "sku=Nr"), ("column", "quantity=Bestand"), ("stock", "set")],
+        ),
     ];
     for (step, (text, options)) in steps.iter().enumerate() {
         let query: Vec<_> = options.iter().map(|(name, value)| format!("{name}={value}")).collect();
@@ -130,7 +133,9 @@ async fn a_bad_file_gets_its_reason_and_the_front_end_lives() {
         (&json!(3), &json!(3), &json!([]))
     );
     assert_eq!(preview(&cluster, "", "PK\x03\x04 cut off").await["error_count"], 1);
-    assert!(send_file(&cluster, "stock=set", SQUARE).await.expect(400).text().contains("existing=update"));
+    assert!(
+        send_file(&cluster, "stock=set&existing=keep", SQUARE).await.expect(400).text().contains("leave out existing")
+    );
     // As many clients do, this one sends the whole file before it reads the response.
     let (address, file) = (cluster.front().replace("http://", ""), "x".repeat((32 << 20) + 1));
     let head = format!("POST /v1/items:preview HTTP/1.1\r\nhost: {address}\r\ncontent-length: {}\r\n\r\n", file.len());
@@ -152,8 +157,8 @@ async fn a_lack_of_memory_is_never_blamed_on_the_file() {
     let rows = (0..16_000).map(|n| format!("S{n},Mug,1.50,2,{}\n", "x".repeat(2000)));
     let file = "sku,title,price,stock,description\n".to_owned() + &String::from_iter(rows);
     for mebibytes in (24..=120).step_by(12) {
-        let store = json!({"currency": null, "locations": []});
-        let job = json!({"query": [], "store": store, "file_bytes": file.len(), "memory_bytes": mebibytes << 20});
+        let store = import_plan::StoreFacts::default();
+        let job = json!({"query": [], "store": store, "is_undo": false, "file_bytes": file.len(), "memory_bytes": mebibytes << 20});
         let mut command = tokio::process::Command::new(binaries().unwrap().join("frontend"));
         command.arg("--read-item-file").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut reader = command.kill_on_drop(true).spawn().unwrap();

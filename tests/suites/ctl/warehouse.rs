@@ -52,7 +52,7 @@ async fn locations_come_in_by_column_or_row_and_survive_an_export() {
     let rows = file(&cluster, "rows.csv", COMMERCETOOLS);
     let summed =
         ctl(&cluster, &["import", &rows, "--locations", "sum", "--existing", "update", "--stock", "set"]).await;
-    assert!(summed.status != Some(0) && summed.err.contains("outside main"), "{summed:?}");
+    assert!(summed.status != Some(0) && summed.err.contains("has units at koln, so say which location"), "{summed:?}");
     let twice = file(&cluster, "twice.csv", &format!("{COMMERCETOOLS}MUG,1,Main Outlet\n"));
     let repeated =
         ctl(&cluster, &["import", &twice, "--locations", "all", "--existing", "update", "--stock", "set"]).await;

@@ -62,7 +62,7 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
         2 * value(KIT, "http/places", "CONNECTION_BYTES"),
     ];
     vec![
-        ("items", vec![value(REPLICA, "seed/file", "MAX_ROWS")]),
+        ("items", vec![value("common/item-files/src", "reading/chunks", "MAX_ROWS")]),
         ("orders and the journal", vec![]),
         ("holds", vec![model("stored/scalars", "MAX_HOLDS"), model("v2", "MAX_GRACE_SECONDS") / 86_400]),
         ("shipments", ["MAX_SHIPMENTS", "MAX_SHIPMENT_LINES"].map(|name| model("v2/warehouse", name)).into()),

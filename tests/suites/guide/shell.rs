@@ -35,6 +35,7 @@ impl Shell {
         let child = Command::new("sh")
             .args(["-c", &format!("{}\n{command}", self.prelude)])
             .current_dir(self.folder.path())
+            .env("XDG_STATE_HOME", self.folder.path())
             // The store is local, so proxies of this machine must not be used.
             .envs([("NO_PROXY", "*"), ("no_proxy", "*")])
             .stdin(Stdio::null())

@@ -4,35 +4,37 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum, value_parser};
 use import_plan::{
-    Choices, Shape, parse_all_locations, parse_arrived, parse_blank_stock, parse_changed_items, parse_count_kind,
+    Choices, parse_all_locations, parse_arrived, parse_blank_stock, parse_changed_items, parse_count_kind,
     parse_decimal, parse_delivery, parse_encoding, parse_zero_price,
 };
 use item_files::{
-    AllLocations, BlankStock, ChangedItems, ColumnChoice, CountKind, Encoding, HeaderRow, HeadingRows, Options,
-    ZeroPrice,
+    AllLocations, BlankStock, ChangedItems, ColumnChoice, CountKind, Encoding, ExistingItems, HeaderRow, HeadingRows,
+    Options, StockUse, ZeroPrice,
 };
 use money::Decimal;
-use serde::{Deserialize, Serialize};
 
 use super::values::CountOptions;
 use crate::{command_line::CommandLine, prompt};
 
 pub(super) const IMPORT: &str = "\
-Import items, stock counts or a delivery from a file.
+Import items, prices, stock counts or a delivery from a file.
+
+A file that matches existing items must say what it is for:
+  --existing keep      new products: nothing that exists changes
+  --existing prices    a price list: only prices change, and unknown rows are skipped
+  --stock set          a count: only the stock changes, and unknown rows are skipped
+  --stock add          a delivery: its units are added, once
+  --existing update    your full catalogue: all columns change, the stock only with --stock set
 
 Exports of Shopify, WooCommerce, Square, Wix, Squarespace, BigCommerce, Lightspeed, Etsy, eBay, SumUp, Loyverse, Zoho and this store, \
-and Google Merchant feeds, need no option. Other tables are read by the usual column names (name, SKU, price, qty, category, EAN), or by \
+and Google Merchant feeds, need no further option. Other tables are read by the usual column names (name, SKU, price, qty, category, EAN), or by \
 --column. For prices such as 12.50, set the shop's currency first, with catalogctl currency.
 
-At a terminal, a table that has other columns or sheets is shown first: each column with its values and meaning, and the first items. \
-Correct that reading, and confirm it. The import then prints the command that repeats it without questions.
+The import never guesses about prices, stock or what is on sale. A terminal asks its questions, and shows the plan before existing items \
+change. A script gets the same questions with a command to run next, and nothing is sent. Replace each option that has the word CHOOSE with \
+your answer.
 
-The import never guesses about prices, stock or what is on sale. In doubt it sends nothing, and prints its questions with a command to \
-run next. Replace each option that has the word CHOOSE with your answer.
-
-A row finds its item by its item_number, else its id or handle and options, else its SKU, else its barcode, else its title. A file without titles updates \
-only the stock or prices of existing items. With --stock add, the file is a delivery: its units are added to existing items, and nothing \
-else changes. The journal records the delivery, so that it is not added twice.
+A row finds its item by its item_number, else its id or handle and options, else its SKU, else its barcode, else its title.
 
 The store's own header is item_number,title,topic,cost,quantity, in any order and case, with cost in minor units. The optional column \
 held is added to quantity, on_hand can replace both, and per_customer is the limit for each customer.
@@ -41,12 +43,37 @@ A column parts, with cells such as 6 x CAN; 1 x BOX, makes kits. If their parts 
 --column parts=COLUMN.
 
 The whole file is checked first. If a row is wrong, nothing is sent, unless you give --bad-rows skip. The rows are then sent in parts of \
-up to 1,000, and each part is added as a whole or not at all. If a part fails, the finished parts stay.
+up to 1,000, and each part is applied as a whole or not at all. If a part fails, the finished parts stay.
 
 After an interruption, run the same command again: the import continues where it stopped, and no row takes effect twice. It keeps its \
-progress in FILE.import-progress and FILE.import-plan, and removes both when it is complete.
+progress in FILE.import-progress and FILE.import-plan. When it is complete, FILE.undo remains, with which catalogctl undo FILE takes it back.
 
 See docs/guides/import.md and docs/item-files.md in the manual.";
+
+pub(super) const UNDO: &str = "\
+Take back an import, or a change of several items.
+
+A value goes back only if it is still the one that the import gave it. Stock goes back by the difference that the import made, so later \
+sales stay sold. An item that the import added is withdrawn, or taken off sale if it has been used since or the file gave its number. \
+Whatever cannot be taken back is listed and left.
+
+An interrupted import can be undone too. After an interrupted undo, run it again: it takes effect once.
+
+See docs/guides/import.md in the manual.";
+
+/// Arguments of `undo`.
+#[derive(Debug, Args)]
+pub struct Undo {
+    /// The file that was imported, or an undo file, such as one that the Admin view has downloaded
+    #[arg(value_name = "FILE")]
+    pub file: PathBuf,
+    /// Show what would be taken back, and change nothing
+    #[arg(long)]
+    pub preview: bool,
+    /// Confirm the plan without being asked. A script needs this
+    #[arg(long)]
+    pub yes: bool,
+}
 
 /// Arguments of `import`.
 #[derive(Debug, Args)]
@@ -55,12 +82,11 @@ pub struct Import {
     /// interrupted import cannot be resumed
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// What to do with a row whose item already exists in the store. The default is refuse, or update if the file has
-    /// no title column
+    /// What the file does to the items that the store has already. Without this or --stock, a file that matches any
+    /// raises a question
     #[arg(long, value_enum)]
     pub existing: Option<Existing>,
-    /// What to do with the stock of existing items. The default is keep, or set if the file has no title column. set
-    /// needs --existing update
+    /// What the file's quantities do to the stock of existing items, which stays by default
     #[arg(long, value_enum)]
     pub stock: Option<Stock>,
     #[command(flatten)]
@@ -80,20 +106,20 @@ pub struct Import {
     /// Ignore words and signs in quantity cells: "> 10" is read as 10, and "12 pcs" as 12
     #[arg(long, value_name = "HOW", value_parser = ["ignore"])]
     pub stock_words: Option<String>,
-    /// If a row's price or stock is not a number, import the row without that value. An item without a price is taken
-    /// off sale, even if it already exists. A new item without stock gets 0 units
-    #[arg(long, value_name = "HOW", value_parser = ["clear"])]
-    pub bad_values: Option<String>,
-    /// Whether a price of 0 means that the item is free, or that its price is missing. Without this option, you are
-    /// asked at a terminal, and a script uses free, with a warning
+    /// clear: if a row's price or stock is not a number, import the row without that value. An item without a price is
+    /// taken off sale, and a new item without stock gets 0 units. shorten: cut titles to their first line. highest:
+    /// give an item the highest of its prices at several locations. Can be repeated
+    #[arg(long, value_name = "HOW", value_parser = ["clear", "shorten", "highest"])]
+    pub bad_values: Vec<String>,
+    /// Whether a price of 0 means that the item is free, or that its price is missing, which keeps it off sale. The
+    /// default is missing, except in this store's own format
     #[arg(long, value_name = "free|missing", value_parser = parse_zero_price)]
     pub zero_price: Option<ZeroPrice>,
-    /// What an empty stock cell means for a new item: zero units, or untracked (it never runs out). Without this
-    /// option, you are asked at a terminal, and a script uses untracked, with a warning
+    /// What a new item without a quantity has: zero units, which is the default, or untracked stock that never runs out
     #[arg(long, value_name = "zero|untracked", value_parser = parse_blank_stock)]
     pub blank_stock: Option<BlankStock>,
-    /// Whether to keep or overwrite items that have changed in the store since the file was exported. Without this
-    /// option, you are asked at a terminal, and a script overwrites them, with a warning
+    /// Whether to keep or overwrite items that have changed since the file was exported, or share only their id with
+    /// their row
     #[arg(long, value_name = "keep|overwrite", value_parser = parse_changed_items)]
     pub changed_items: Option<ChangedItems>,
     /// With --stock add: a name for the delivery, such as the number of its delivery note, so that it is not added
@@ -122,7 +148,7 @@ pub struct Import {
     /// numbers, the parts are sent one at a time
     #[arg(long, value_name = "COUNT", default_value_t = 4, value_parser = value_parser!(u8).range(1..=16))]
     pub in_flight: u8,
-    /// Ask nothing at a terminal, and import the file as a script would
+    /// Confirm the plan without being asked. This answers no question about the file
     #[arg(long)]
     pub yes: bool,
     /// The command line with the answers given at a terminal.
@@ -134,7 +160,8 @@ pub struct Import {
 #[derive(Debug, Args)]
 pub struct ReadingOptions {
     /// Map an item field to a column of the file: by heading (title=Bezeichnung), by position (title=2), or to no
-    /// column (title=). none=COLUMN skips a column. Can be repeated
+    /// column (title=). none=COLUMN skips a column, and quantity:north=COLUMN makes it the stock of a location. Can be
+    /// repeated
     #[arg(long, value_name = "FIELD=COLUMN")]
     pub column: Vec<ColumnChoice>,
     /// Recognise column headings in languages other than English, even if the file could be imported without those
@@ -170,7 +197,7 @@ pub struct ReadingOptions {
     #[arg(long, value_name = "LINE|none")]
     pub header_row: Option<HeaderRow>,
     /// The rows that are headings and not items: line numbers (2,5-6), lines of a further sheet (Mugs!4), groups for
-    /// all rows that have just one text, or none. Can be repeated
+    /// all rows that have just one cell, or none. Can be repeated
     #[arg(long, value_name = "LINES")]
     pub heading_rows: Vec<HeadingRows>,
     /// Leave out each row that repeats an earlier row exactly
@@ -185,15 +212,17 @@ pub struct ReadingOptions {
     pub count: Option<CountKind>,
 }
 
-/// What an import does with a row whose item already exists in the store.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+/// What an import does with the items that the store has already.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Existing {
-    /// Stop the import with an error, and refuse the whole part (up to 1,000 rows) that contains the row
+    /// Stop before anything is sent, if the file matches any
     Refuse,
-    /// Leave the existing item unchanged
+    /// New products: add the other rows, and leave existing items unchanged
     Keep,
-    /// Update the existing item from the file's columns. Its stock changes only with --stock
+    /// A price list: change only prices, and skip the other rows
+    Prices,
+    /// A full catalogue: give existing items the values of all columns, and add the other rows. The stock changes only
+    /// with --stock
     Update,
 }
 
@@ -202,11 +231,12 @@ pub enum Existing {
 pub enum Stock {
     /// Leave the stock as it is, because orders may have changed it since the file was written
     Keep,
-    /// Set the units on hand to the row's quantity. The stock is set only once, even if the import is interrupted and
-    /// run again
+    /// A count: set the units on hand to the row's quantity, once. Without --existing, nothing else changes
     Set,
-    /// Add the row's quantity to the stock, as for a delivery. Prices and titles are not changed
+    /// A delivery: add the row's quantity to the stock. Nothing else changes
     Add,
+    /// As add, although a recent delivery had mostly the same rows
+    AddAgain,
 }
 
 impl ReadingOptions {
@@ -235,19 +265,38 @@ impl ReadingOptions {
 
 impl Import {
     /// Returns the options of the item-file reader, including how to treat unclear or invalid cells.
-    pub fn options(&self) -> Options {
+    fn options(&self) -> Options {
+        let repairs = |how: &str| self.bad_values.iter().any(|given| given == how);
+        let existing = self.existing.map(|existing| match existing {
+            Existing::Refuse => ExistingItems::Refuse,
+            Existing::Keep => ExistingItems::Keep,
+            Existing::Prices => ExistingItems::Prices,
+            Existing::Update => ExistingItems::Update,
+        });
+        let stock = self.stock.map(|stock| match stock {
+            Stock::Keep => StockUse::Keep,
+            Stock::Set => StockUse::Set,
+            Stock::Add => StockUse::Add,
+            Stock::AddAgain => StockUse::AddAgain,
+        });
         Options {
+            existing,
+            stock,
+            accepts_shortage: self.count.accept_shortage,
+            ends_holds: self.count.end_holds,
             rounds_down: self.fractions.is_some(),
             skips_bad_rows: self.bad_rows.is_some(),
             rounds_prices: self.round_prices.is_some(),
             hides_unknown_status: self.unknown_status.is_some(),
             ignores_price_words: self.price_words.is_some(),
             ignores_stock_words: self.stock_words.is_some(),
-            clears_bad_values: self.bad_values.is_some(),
+            clears_bad_values: repairs("clear"),
+            shortens_titles: repairs("shorten"),
+            takes_highest_price: repairs("highest"),
             zero_price: self.zero_price,
             blank_stock: self.blank_stock,
             changed_items: self.changed_items,
-            is_delivery: self.stock == Some(Stock::Add),
+
             has_arrived: self.arrived,
             ..self.reading.options()
         }
@@ -264,63 +313,38 @@ impl Import {
 
     /// Returns the user's choices for planning the import: how to read the file, and what to do with existing items.
     pub fn choices(&self) -> Choices {
-        Choices {
-            reading: self.options(),
-            existing: self.existing.map(Into::into),
-            sets_stock: self.stock.map(|stock| stock == Stock::Set),
-            delivery: self.delivery.clone(),
-            asks: !self.yes && prompt::can_ask(),
-        }
+        Choices { reading: self.options(), delivery: self.delivery.clone(), reason: self.count.reason.clone() }
     }
 
-    /// Returns what the import does with existing items and their stock. The defaults depend on the file's `shape`,
-    /// such as whether it has titles.
-    pub fn modes(&self, shape: Shape) -> (Existing, Stock) {
-        let (existing, sets_stock) =
-            shape.modes(self.existing.map(Into::into), self.stock.map(|stock| stock == Stock::Set));
-        let existing = match existing {
-            catalog_model::Existing::Refuse => Existing::Refuse,
-            catalog_model::Existing::Keep => Existing::Keep,
-            catalog_model::Existing::Update => Existing::Update,
-        };
-        (existing, if sets_stock { Stock::Set } else { Stock::Keep })
+    /// Whether a person is there to answer questions, and to confirm the plan.
+    pub fn asks(&self) -> bool {
+        !self.yes && prompt::can_ask()
     }
 
     /// Rejects the combinations of import options that clap cannot check.
     pub(super) fn check(&self) -> Result<(), &'static str> {
         let sets_stock = self.stock == Some(Stock::Set);
         let is_piped = self.file.as_os_str() == "-";
-        let is_delivery = self.stock == Some(Stock::Add);
+        let is_delivery = matches!(self.stock, Some(Stock::Add | Stock::AddAgain));
+        let has_count_options = self.count != CountOptions::default();
         if is_delivery && self.existing.is_some_and(|existing| existing != Existing::Update) {
             Err("--stock add changes existing items: leave out --existing")
-        } else if is_delivery && self.count != CountOptions::default() {
+        } else if is_delivery && has_count_options {
             Err("--reason, --end-holds and --accept-shortage belong to a stock count: name a delivery with --delivery")
         } else if !is_delivery && (self.delivery.is_some() || self.arrived.is_some()) {
             Err("--delivery and --arrived belong to a delivery: add --stock add")
-        } else if sets_stock && self.existing != Some(Existing::Update) {
-            Err("--stock set changes existing items: add --existing update")
+        } else if sets_stock && matches!(self.existing, Some(Existing::Refuse | Existing::Keep)) {
+            Err("--stock set changes existing items: leave out --existing, or give update or prices")
         } else if sets_stock && is_piped {
             Err(
                 "--stock set needs a file: an import of standard input cannot continue after an interruption, and would set stock twice",
             )
-        } else if self.count.accept_shortage && self.stock == Some(Stock::Keep) {
-            Err("--accept-shortage belongs to a stock count: leave out --stock keep")
-        } else if !sets_stock && (self.count.end_holds || self.count.reason.is_some()) {
-            Err("--end-holds and --reason belong to a stock count: add --existing update --stock set")
+        } else if has_count_options && self.stock == Some(Stock::Keep) {
+            Err("--reason, --end-holds and --accept-shortage belong to a stock count: leave out --stock keep")
         } else if self.restart && is_piped {
             Err("an import of standard input always starts from the beginning: leave out --restart")
         } else {
             Ok(())
-        }
-    }
-}
-
-impl From<Existing> for catalog_model::Existing {
-    fn from(existing: Existing) -> Self {
-        match existing {
-            Existing::Refuse => Self::Refuse,
-            Existing::Keep => Self::Keep,
-            Existing::Update => Self::Update,
         }
     }
 }

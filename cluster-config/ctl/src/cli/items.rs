@@ -26,6 +26,9 @@ pub struct Selection {
     /// List the selected items, and change nothing
     #[arg(long)]
     pub preview: bool,
+    /// For several items: confirm the plan without being asked. A script needs this to withdraw them
+    #[arg(long)]
+    pub yes: bool,
     #[command(flatten, next_help_heading = "How to read --file")]
     pub reading: ReadingOptions,
 }

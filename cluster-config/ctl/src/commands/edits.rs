@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use super::{
     Tools,
+    change_plan::ChangePlan,
     doubts::{self, Draft, Subject},
     effects, items, selection, waiting,
 };
@@ -18,7 +19,8 @@ use crate::{
     failure::Failure,
     http::{Answer, Store, StoreRequest, path_with},
     key::Key,
-    output::warn,
+    output::{many, warn},
+    prompt,
 };
 
 const CONCURRENT_READS: usize = 16;
@@ -51,10 +53,14 @@ pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
     if change == (ItemChange { tracked: change.tracked, ..ItemChange::default() }) {
         skip_kits(&mut items);
     }
+    let stored: Vec<_> = items.iter().cloned().map(import_plan::stored).collect();
+    let plan = ChangePlan::new(&stored, &change);
     if args.selection.preview {
+        plan.show(tools).await;
         return selection::preview(tools, &items, "changed");
     }
     check(&change, &key, &items)?;
+    plan.confirm(tools, args.selection.yes).await?;
     let places = if effects::concerns_customers(&change) { places_of(&tools.store, &items).await } else { 0 };
     let draft = |number, key| draft_of_change(number, &change, key);
     let changed = selection::send_each(tools, &items, &key, "changed", draft).await?.len();
@@ -207,6 +213,13 @@ pub async fn withdraw(tools: &mut Tools, args: &Withdraw) -> Result<(), Failure>
         if args.selection.preview {
             return selection::preview(tools, &items, "withdrawn");
         }
+        let question = format!("withdraw {} for good? That cannot be undone", many(items.len() as u64, "item"));
+        let refusal = format!(
+            "nothing was changed, because withdrawing {} cannot be undone: look at them with --preview, and confirm with \
+             --yes. To take back an import, use catalogctl undo",
+            many(items.len() as u64, "item")
+        );
+        prompt::require_consent(args.selection.yes, &question, &refusal)?;
         withdrawn.extend(items.iter().map(|item| item.item_number));
         let places = places_of(&tools.store, &items).await;
         (None, places, selection::send_each(tools, &items, &key, "withdrawn", draft).await?)

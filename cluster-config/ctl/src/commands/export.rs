@@ -12,7 +12,7 @@ use std::{
 use cluster_layout::file::Replacement;
 use http_api::json::Item;
 use import_plan::stored;
-use item_files::{CountSheet, ExportColumns, For, Options, Rows, Sheet};
+use item_files::{CountSheet, ExportColumns, For, ItemFile, Options, Pricing};
 use money::Decimal;
 use report_files::Prices;
 use serde::Serialize;
@@ -89,10 +89,11 @@ pub async fn export(
     if replaces && location.is_some() {
         return Err(Failure::refused(format_args!("{name} exists: remove it, or write elsewhere")));
     }
-    if replaces
-        && Rows::new(File::open(path).map_err(failed)?).is_err()
-        && !Sheet::open(File::open(path).map_err(failed)?, &Options::default()).is_ok_and(|sheet| sheet.is_own_format())
-    {
+    let is_item_file = |file| {
+        let sheet = ItemFile::new(file, &Options::default(), &[], Pricing::FormOnly).next_sheet();
+        sheet.is_some_and(|sheet| sheet.is_ok_and(|sheet| sheet.is_own_format()))
+    };
+    if replaces && !is_item_file(File::open(path).map_err(failed)?) {
         return Err(Failure::refused(format_args!(
             "{name} exists and is not an item file: remove it, or write elsewhere"
         )));

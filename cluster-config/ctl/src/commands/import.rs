@@ -1,384 +1,289 @@
-//! `import`: validates a whole file, then sends it in concurrent batches. An interrupted import resumes when the
-//! command is run again.
+//! `import`: plans a whole file, has the plan confirmed, and then sends it in parts. An interrupted import resumes when
+//! the command is run again.
 
-use std::time::Instant;
-
-use futures::{StreamExt, stream::FuturesUnordered};
-use http_api::json::Imported;
-use import_plan::{BatchSize, words};
-use indicatif::ProgressBar;
-use item_files::BadRows;
-use serde::Serialize;
-
-use super::{Tools, warehouse};
-use crate::{
-    advice,
-    cli::{Existing, Import, Stock},
-    failure::{Exit, Failure},
-    http::RequestError,
-    import::{
-        batches::{self, Batch, Batches},
-        check::{Checked, TOLD},
-        counts::{self, Stopped, Wanted, WantedCount},
-        journal, plan,
-        planned::{self, Planned},
-        prices,
-        progress::Tracker,
-        refusals,
-        review::review,
-        rows::{Found, Row, Rows, Unreadable},
-        send::{self, NotDone, Refused},
-        source::Source,
-    },
-    output::{self, Output, note, rows_are},
+use std::{
+    io::{BufRead, BufReader},
+    path::{Path, PathBuf},
 };
 
-/// The caution for starting again after some stock was set.
-const RECOUNT: &str =
-    ", which sets all stock again: first remove the rows whose stock was set, or correct their quantities";
+use futures::FutureExt;
+use http_api::json::StorePosition;
+use import_plan::record::Outcome;
+use item_files::{Code, Places};
+use serde_json::json;
 
-/// The result of an import.
-#[derive(Debug, Serialize)]
-struct Summary {
-    rows: u64,
-    added: u64,
-    updated: u64,
-    kept: u64,
-    revision: u64,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    unknown: Vec<String>,
-    /// The number of existing items whose price changed. Absent if the token may not list items to count them.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    changed_prices: Option<u64>,
+use super::Tools;
+use crate::{
+    cli::Import,
+    command_line::CommandLine,
+    failure::{Exit, Failure},
+    import::{
+        dialogue, facts,
+        outcome::Totals,
+        parts::Parts,
+        planning::{self, Keep, Plan, Trial},
+        questions::{print_notes, refusal},
+        reading::{FIRST_COLUMNS, describe},
+        record_file::{self, PROGRESS, RecordFile, not_written, undo_command},
+        saved_plan::{self, SavedPlan, Summary},
+        send::{Sender, Stop},
+        source::{Source, with_ending},
+    },
+    key,
+    output::{self, Output, note, rows_are, warn},
+};
+
+/// Prints what was noted about the file. Returns the trial's result, or fails with its questions.
+fn conclude<T>(source: &Source, args: &Import, trial: Trial<T>) -> Result<(T, Places), Failure> {
+    let Trial { outline, notes, summary, result } = trial;
+    // Without meanings, the user needs to see the columns to name them.
+    let lacks_meanings = result.as_ref().is_err_and(|inquiry| {
+        inquiry.questions.iter().any(|question| matches!(question.code, Code::NoMeanings | Code::NoMatch))
+    });
+    if outline.needs_review && (lacks_meanings || args.preview && args.asks()) {
+        note(describe(&source.name, &outline, FIRST_COLUMNS));
+    }
+    print_notes(&source.name, &notes, &outline.places, false);
+    summary.iter().for_each(|sentence| note(format_args!("{}: {sentence}", source.name)));
+    let result =
+        result.map_err(|inquiry| refusal(&source.name, &outline.places, &inquiry, CommandLine::of_this_process()))?;
+    Ok((result, outline.places))
 }
 
 pub fn check_only(args: &Import, mut out: Output) -> Result<(), Failure> {
     let source = Source::open(&args.file)?;
-    let rows = plan::check_only(&source, args)?;
-    source.print_notes();
+    let trial = planning::check(&source, args).now_or_never().expect("it waits for nothing")?;
+    let (rows, _) = conclude(&source, args, trial)?;
+    note("keys and currency were not compared with the store: --preview does that");
     let text = format!("{}: {} correct; nothing was sent", source.name, rows_are(rows));
-    out.json_or_line(&serde_json::json!({ "rows": rows }), text)?;
+    out.json_or_line(&json!({ "rows": rows }), text)?;
     out.flush()
 }
 
-pub async fn import(tools: &mut Tools, args: &Import) -> Result<(), Failure> {
-    let is_delivery = args.stock == Some(Stock::Add);
-    let mut source = if is_delivery { Source::open_to_read(&args.file)? } else { Source::open(&args.file)? };
-    if args.preview {
-        return plan::preview(&tools.store, &mut tools.out, &source, args).await;
+async fn preview(tools: &mut Tools, source: &Source, args: &Import) -> Result<(), Failure> {
+    let keep = if tools.out.is_json() { Keep::Json } else { Keep::Text };
+    let (plan, _) = conclude(source, args, planning::trial(&tools.store, source, args, keep).await?)?;
+    for line in BufReader::new(&plan.kept).lines() {
+        tools
+            .out
+            .line(line.map_err(|error| Failure::refused(format_args!("the plan cannot be read again: {error}")))?)?;
     }
-    let reviewed = review(&tools.store, &mut source, args).await?;
-    let args = reviewed.as_ref().unwrap_or(args);
-    if args.stock == Some(Stock::Add) {
-        let delivery = plan::prepare_delivery(&tools.store, &source, args).await?;
-        delivery.send(&tools.store, &mut tools.out, &source).await?;
-        tools.has_written = true;
-        return Ok(());
+    let Plan { report, .. } = &plan;
+    let overview = &report.overview;
+    let sentences = overview.sentences(plan.currency());
+    if tools.out.is_json() {
+        return tools.out.json(&json!({
+            "added": overview.added,
+            "updated": overview.updated,
+            "kept": report.kept,
+            "unknown": report.unknown,
+            "changed_prices": overview.changed_prices(),
+        }));
     }
-    let planned = plan::prepare(&tools.store, &source, args).await?;
-    let result = carry_out(tools, args, &source, planned.as_ref()).await;
-    planned::remove_unless_begun(&source);
-    result
+    sentences.iter().try_for_each(|sentence| tools.out.line(sentence))?;
+    tools.out.line(format_args!(
+        "{}: {} would be added, {} updated, {} kept as they are; nothing was changed",
+        source.name, overview.added, overview.updated, report.kept
+    ))
 }
 
-/// Sends the import, and prints its result. With a plan, the plan's rows are sent; without one, the rows are streamed
-/// directly from the file.
-async fn carry_out(
-    tools: &mut Tools,
-    args: &Import,
-    source: &Source,
-    planned: Option<&Planned>,
-) -> Result<(), Failure> {
-    let checked = planned.map_or_else(|| source.check(), |planned| planned.checked(source))?;
-    let (existing, stock) = args.modes(planned.map(|planned| planned.shape).unwrap_or_default());
-    let tracker = source.tracker(&checked, args.restart, (existing, stock))?;
-    let mut changed_prices = planned.and_then(|planned| planned.changed_prices);
-    if !tracker.is_begun() {
-        planned::remove_unless_begun(source);
-        if let Some(planned) = planned {
-            warehouse::add_all(&tools.store, &planned.new_locations).await?;
-            planned.save(source)?;
-        } else {
-            prices::check_currency(&tools.store, source, &checked).await?;
-            source.list_skipped(&BadRows::default())?;
-            changed_prices = if existing == Existing::Update {
-                prices::count_changes(&tools.store, source, stock).await?
-            } else {
-                Some(0)
-            };
-            source.tell(changed_prices.and_then(words::note_of_price_changes).as_slice());
-        }
+pub async fn import(tools: &mut Tools, args: &Import) -> Result<(), Failure> {
+    let mut source = Source::open(&args.file)?;
+    if args.preview {
+        return preview(tools, &source, args).await;
     }
-    source.print_notes();
-    if tracker.is_begun() {
-        note(format_args!(
-            "continues after line {}: {} of {} rows are in already",
-            source.places().line(tracker.line()),
-            tracker.rows(),
-            checked.rows
+    let progress = source.path().map(|path| with_ending(path, PROGRESS)).filter(|path| path.exists());
+    if let Some(path) = progress.clone().filter(|_| !args.restart)
+        && let Some((plan, record)) = resume(tools, &source, args, path).await?
+    {
+        return carry_out(tools, &source, args, plan, Some(record)).await;
+    }
+    let (trial, answered) = if args.asks() {
+        dialogue::confirm(&tools.store, &mut source, args).await?
+    } else {
+        (planning::trial(&tools.store, &source, args, Keep::Requests).await?, None)
+    };
+    let (plan, places) = match (&answered, trial) {
+        // The dialogue has shown the warnings and the plan.
+        (Some(_), Trial { outline, result: Ok(plan), .. }) => (plan, outline.places),
+        (_, trial) => {
+            let (plan, places) = conclude(&source, args, trial)?;
+            if plan.report.overview.updated > 0 {
+                plan.report.overview.sentences(plan.currency()).into_iter().for_each(note);
+            }
+            (plan, places)
+        }
+    };
+    let args = answered.as_ref().unwrap_or(args);
+    if plan.report.sets_stock && source.path().is_none() {
+        return Err(Failure::usage(
+            "stock is set only from a file, so that an interrupted import can continue: give a file name",
         ));
     }
-    let bar = output::bar(checked.rows, "importing");
-    let mut run =
-        Run { tools, source, planned, checked: &checked, tracker, bar, is_restart: args.restart, stopped: None };
-    let interrupted = tokio::select! {
-        done = run.all(args, existing, stock) => { done?; false }
-        interrupted = tokio::signal::ctrl_c() => interrupted.is_ok(),
-    };
-    run.bar.finish_and_clear();
-    if interrupted {
-        return Err(Failure::Exit(Exit::Interrupted, run.so_far("interrupted")));
+    source.list_skipped(plan.report.skipped_rows.as_deref())?;
+    if let Some(path) = progress.filter(|path| path.exists()) {
+        abandon(&source, &path)?;
     }
-    let mut sum = run.tracker.sum();
-    let stock_progress = (stock == Stock::Set).then(|| run.tracker.stock_progress().clone());
-    if planned.is_some_and(|planned| !planned.counts.is_empty()) && sum.revision == 0 {
-        // Only stock counts were sent, so no batch returned a revision. Read a revision that includes the counts.
-        sum.revision = plan::newest_revision(&run.tools.store).await.unwrap_or(0);
-    }
-    let removed = run.tracker.remove();
-    tools.has_written = true;
-    removed.map_err(|error| source.not_saved(&error))?;
-    let Imported { added, updated, kept, revision, .. } = planned.map_or(sum.clone(), |planned| planned.total(sum));
-    let unknown = planned.map(|planned| planned.unknown.clone()).unwrap_or_default();
-    let summary = Summary { rows: added + updated + kept, added, updated, kept, revision, unknown, changed_prices };
-    let counts = format!("{added} added, {updated} updated, {kept} kept as they were (revision {revision})");
-    tools.out.json_or_line(&summary, format_args!("{}: {} in: {counts}", source.name, rows_are(summary.rows)))?;
-    let Some(stock_progress) = stock_progress else {
-        if planned.is_none() && existing == Existing::Update && updated + kept > 0 {
-            note(format_args!(
-                "{} items exist already and keep their stock: use --stock set to set it to the quantities in the file",
-                updated + kept
-            ));
+    let position = plan.store.facts.position.clone();
+    let mut plan = SavedPlan::new(plan, args, source.digest()?, places);
+    let record = if plan.summary.rows == 0 { None } else { Some(begin(&source, &mut plan, position)?) };
+    carry_out(tools, &source, args, plan, record).await
+}
+
+/// Saves the plan, and starts its record.
+fn begin(source: &Source, plan: &mut SavedPlan, position: StorePosition) -> Result<RecordFile, Failure> {
+    let name = &source.name;
+    if let Some(path) = source.path() {
+        let saved = plan.save(&with_ending(path, saved_plan::ENDING));
+        match saved.and_then(|()| RecordFile::create(with_ending(path, PROGRESS), name, position.clone())) {
+            Ok(record) => return Ok(record),
+            // The journal shows how far a delivery has got, so it needs no file to continue.
+            Err(_) if plan.summary.delivery.is_some() => {}
+            Err(error) => return Err(source.not_saved(&error)),
         }
-        return Ok(());
+    }
+    RecordFile::create_in_state_folder("import", name, position.clone()).or_else(|error| {
+        warn(format_args!(
+            "the undo of this import cannot be saved in your state folder ({error}), so it goes to a temporary file"
+        ));
+        let path = std::env::temp_dir().join(format!("import-{}.undo", key::fresh()));
+        RecordFile::create(path.clone(), name, position).map_err(|error| not_written(&path, &error))
+    })
+}
+
+/// Loads the plan and the record of an interrupted import. Returns `None` if that has changed nothing.
+async fn resume(
+    tools: &Tools,
+    source: &Source,
+    args: &Import,
+    path: PathBuf,
+) -> Result<Option<(SavedPlan, RecordFile)>, Failure> {
+    let stuck = |why: String| {
+        Failure::refused(format_args!(
+            "an import of {} was interrupted, and {why} start over with --restart",
+            source.name
+        ))
     };
-    note(&stock_progress);
+    let plan_path = path.with_extension(saved_plan::ENDING);
+    let record = RecordFile::open(path.clone(), false).map_err(|why| {
+        stuck(format!(
+            "{} cannot be used, because {why}: if release 1.5.0 began it, finish it with that release, or",
+            path.display()
+        ))
+    })?;
+    if !record.has_effect() {
+        return Ok(None);
+    }
+    let plan = SavedPlan::load(&plan_path)
+        .map_err(|error| stuck(format!("{} cannot be used ({error}):", plan_path.display())))?;
+    let totals = Totals::of(&record);
+    let summary = &plan.summary;
+    if summary.digest != source.digest()? {
+        let done = format!("with {} rows done, the file has changed since", totals.rows);
+        return Err(stuck(format!("{done}: put it back to continue, take the import back with catalogctl undo, or")));
+    }
+    if summary.options != saved_plan::options_text(args) {
+        return Err(stuck(match &summary.command {
+            Some(command) => format!("it had other options: continue it with\n  {command}\nor"),
+            None => "it had other options: give the same ones, or".to_owned(),
+        }));
+    }
+    facts::check_history(&tools.store, &record.record.header.position, "start over with --restart").await?;
+    let finished = record.record.parts.values().take_while(|(_, outcome)| matches!(outcome, Outcome::Done(_)));
+    let line = finished.filter_map(|(sent, _)| sent.request.lines.last()).last().copied().unwrap_or(1);
+    note(format_args!(
+        "continues after line {}: {} of {} rows are in already",
+        summary.places.line(line),
+        totals.rows,
+        summary.rows
+    ));
+    Ok(Some((plan, record)))
+}
+
+/// Gives up an interrupted import. What it has done stays, and can still be undone.
+fn abandon(source: &Source, progress: &Path) -> Result<(), Failure> {
+    let closed = match RecordFile::open(progress.to_owned(), false) {
+        Ok(mut record) => record.close(),
+        Err(_) => record_file::remove(progress),
+    };
+    closed.map_err(|error| source.not_saved(&error))
+}
+
+/// Sends what is left of a plan, and prints the result. A plan without requests has no `record`.
+async fn carry_out(
+    tools: &mut Tools,
+    source: &Source,
+    args: &Import,
+    plan: SavedPlan,
+    record: Option<RecordFile>,
+) -> Result<(), Failure> {
+    let summary = plan.summary.clone();
+    let Some(mut record) = record else { return Totals::default().print(&mut tools.out, &source.name, &summary) };
+    let bar = output::bar(summary.rows, "importing");
+    bar.set_position(Totals::of(&record).rows);
+    let send = async {
+        let parts = Parts::remaining(&tools.store, plan, &record.record).await.map_err(Stop::Interrupted)?;
+        let most = if summary.is_ordered { 1 } else { args.in_flight.into() };
+        Sender { store: &tools.store, record: &mut record, plan: Some(&summary), bar: &bar, most }.send(parts).await
+    };
+    let result = tokio::select! {
+        result = send => result,
+        Ok(()) = tokio::signal::ctrl_c() => Err(Stop::Interrupted(Failure::Exit(Exit::Interrupted, "interrupted".to_owned()))),
+    };
+    bar.finish_and_clear();
+    let totals = Totals::of(&record);
+    if let Err(stop) = result {
+        return Err(stopped(stop, &mut record, &totals, &summary, args));
+    }
+    tools.has_written = true;
+    record.close().map_err(|error| source.not_saved(&error))?;
+    totals.print(&mut tools.out, &source.name, &summary)?;
+    tools.out.flush()?;
+    let is_beside = source.path().filter(|path| record.path == with_ending(path, record_file::UNDO));
+    note(format_args!("to take this back, run {}", undo_command(is_beside.unwrap_or(&record.path))));
     // The result has been shown, so the items that were left out are a definite failure.
     tools.has_written = false;
-    stock_progress.check_complete()
+    totals.check_complete()
 }
 
-/// The state of one execution of the `import` command.
-struct Run<'a> {
-    tools: &'a Tools,
-    source: &'a Source,
-    planned: Option<&'a Planned>,
-    checked: &'a Checked,
-    tracker: Tracker,
-    bar: ProgressBar,
-    is_restart: bool,
-    /// The number of the batch that stopped the import, and the reason. Once this is set, no further batch is sent.
-    stopped: Option<(u64, NotDone)>,
-}
-
-impl Run<'_> {
-    /// With `Stock::Set`, first sets the stock of existing items. Then sends all rows.
-    async fn all(&mut self, args: &Import, existing: Existing, stock: Stock) -> Result<(), Failure> {
-        let source = self.source;
-        let rows = || Rows::new(source.again()?).map_err(|at| source.changed(&at));
-        if stock == Stock::Set {
-            let wanted: Wanted<'_> = match self.planned {
-                Some(planned) => {
-                    let moves = journal::moves(&self.tools.store, planned.checked_until.into_iter().collect()).await?;
-                    Box::new(planned.wanted(moves).map(Ok))
+/// The failure of an import that has stopped, with how far it has got and what to do next.
+fn stopped(stop: Stop, record: &mut RecordFile, totals: &Totals, plan: &Summary, args: &Import) -> Failure {
+    // Ignore a failure: a part whose outcome is not recorded is repeated under its key.
+    let _ = if record.has_effect() { record.sync() } else { record.close() };
+    let can_resume = record.path.extension().is_some_and(|ending| ending == PROGRESS) || plan.delivery.is_some();
+    let progress = totals.progress(plan);
+    let undo = if record.has_effect() {
+        format!("; or take it back with {}", undo_command(&record.path))
+    } else {
+        String::new()
+    };
+    match stop {
+        Stop::Failed(failure) => failure.and(format_args!("; at least {progress}")),
+        Stop::Refused(why) if !record.has_effect() => Failure::refused(format_args!("{why}\nnothing was changed")),
+        Stop::Refused(why) => {
+            let options = match plan {
+                Summary { delivery: Some(_), .. } => "",
+                Summary { sets_stock: true, .. } if totals.restocked > 0 => {
+                    ", which sets all stock again: first remove the rows whose stock was set, or correct their quantities"
                 }
-                None => {
-                    let mut rows = rows()?;
-                    Box::new(std::iter::from_fn(move || rows.read()).map(|found| {
-                        let Found { line, row } = found?;
-                        let Row { item_number, quantity, .. } = row.map_err(|why| Unreadable { line, why })?;
-                        Ok(WantedCount { line, item_number, on_hand: quantity, ..WantedCount::default() })
-                    }))
+                _ if args.existing.is_none() && !plan.sets_stock => {
+                    " --existing keep, which skips the rows that are in"
                 }
+                _ => "",
             };
-            self.bar.set_length(self.planned.map_or(self.checked.rows, |planned| planned.counts.len() as u64));
-            let bar = &self.bar;
-            let places = source.places();
-            let done = counts::count_all(&self.tools.store, wanted, &places, &args.count, &mut self.tracker, |rows| {
-                bar.set_position(rows)
-            })
-            .await;
-            done.map_err(|stopped| match stopped {
-                Stopped::Changed(at) => self.with_progress(source.changed(&at)),
-                Stopped::BelowHeld(rows) => Failure::refused(format_args!(
-                    "more units are held than counted, so no stock of this part was set:\n{}\n{}; to continue, run this again{} \
-                     when the holds have ended, or with --end-holds, which ends the newest ones; --accept-shortage records the missing units as owed",
-                    rows.lines_in(&source.name, &places),
-                    self.progress(),
-                    if self.is_restart { " without --restart," } else { "" }
-                )),
-                Stopped::NotSaved(error) => self.with_progress(source.not_saved(&error)),
-                Stopped::Failed(RequestError::Refused { problem, .. }) => {
-                    let progress = self.progress();
-                    if let Some(why) = refusals::explain(&problem) {
-                        let next = if self.tracker.stock_summary().is_empty() { "" } else { RECOUNT };
-                        return Failure::refused(format_args!("{why}\n{progress}; then run this again with --restart{next}"));
-                    }
-                    let why = advice::of(&problem);
-                    Failure::refused(match &*problem.code {
-                        "below-committed" => format!("{why}\n{progress}; --restart --bad-rows skip leaves such rows out"),
-                        _ => self.so_far(&why),
-                    })
-                }
-                Stopped::Failed(RequestError::Unavailable(why) | RequestError::CertificateRefused(why)) => Failure::unavailable(self.so_far(&why)),
-                Stopped::Failed(RequestError::Unrepeatable { problem, .. }) if !problem.is_blocked() => {
-                    Failure::unknown(self.so_far(send::EXPIRED))
-                }
-                Stopped::Failed(blocked @ RequestError::Unrepeatable { .. }) => {
-                    self.with_progress(self.tools.store.failed(blocked, None))
-                }
-                Stopped::Failed(RequestError::Unknown(why)) => Failure::unknown(self.so_far(&why)),
-            })?;
+            Failure::refused(format_args!(
+                "{why}\n{progress}; once the cause is corrected, start over with --restart{options}{undo}"
+            ))
         }
-        if self.planned.is_none() && existing == Existing::Update && rows()?.per_customer().is_some() {
-            note("existing items get the limit in the column per_customer; an empty cell removes their limit");
-        }
-        self.bar.set_position(self.tracker.rows());
-        self.bar.set_length(self.checked.rows);
-        self.bar.reset_eta();
-        let mut batches = match self.planned {
-            Some(planned) => planned.batches(existing),
-            None => Batches::new([batches::streamed(rows()?, existing, &self.checked.digest)], existing),
-        };
-        let most = if self.planned.is_some_and(Planned::is_ordered) { 1 } else { args.in_flight.into() };
-        self.send_all(&mut batches, most, existing != Existing::Refuse).await
-    }
-
-    /// Sends all unfinished batches, at most `most` at a time. Fewer are sent concurrently while the network is slow.
-    async fn send_all(&mut self, batches: &mut Batches<'_>, most: usize, skips_withdrawn: bool) -> Result<(), Failure> {
-        let store = &self.tools.store;
-        let mut under_way = FuturesUnordered::new();
-        let mut all_begun = false;
-        let mut size = BatchSize::new();
-        let mut bytes_in_flight = 0;
-        loop {
-            let mut begun = Vec::new();
-            while under_way.len() + begun.len() < most && !all_begun && self.stopped.is_none() {
-                let Some(bytes) = size.bytes_beside(bytes_in_flight) else { break };
-                let cut = self.tracker.cut(batches.number(), bytes);
-                match batches.cut(cut).map_err(|at| self.with_progress(self.source.changed(&at)))? {
-                    None => all_begun = true,
-                    Some(batch) if self.tracker.is_done(batch.number) => {
-                        self.tracker.passed(batch.number, &batch.lines)
-                    }
-                    Some(batch) => {
-                        self.tracker.begin(batch.number, batch.lines.len());
-                        bytes_in_flight += batch.body.len();
-                        begun.push((batch, bytes_in_flight));
-                    }
-                }
-            }
-            // Save the progress once for both the batches about to be sent and the responses received since the last
-            // save.
-            self.tracker.save().map_err(|error| self.with_progress(self.source.not_saved(&error)))?;
-            for (batch, bytes) in begun {
-                let key = self.tracker.key(batch.number);
-                let may_be_done = self.tracker.may_be_done(batch.number);
-                under_way.push(async move {
-                    let sent = Instant::now();
-                    let done = send::send(store, &batch, &key, may_be_done, skips_withdrawn).await;
-                    (batch, done, bytes, sent.elapsed())
-                });
-            }
-            let Some((batch, done, bytes, took)) = under_way.next().await else { break };
-            bytes_in_flight -= batch.body.len();
-            size.record(bytes, took);
-            self.take(&batch, done);
-        }
-        match self.stopped.take() {
-            None => Ok(()),
-            Some((_, why)) => Err(self.failed(why)),
-        }
-    }
-
-    fn take(&mut self, batch: &Batch, done: Result<(Imported, Vec<u64>), NotDone>) {
-        match done {
-            Ok((added, withdrawn)) => {
-                for line in withdrawn {
-                    self.bar.suspend(|| {
-                        note(format_args!("{}: skipped, because its item was withdrawn", self.source.at(line)))
-                    });
-                }
-                self.tracker.finish(batch.number, &batch.lines, added);
-                self.bar.set_position(self.tracker.rows());
-            }
-            Err(why) => {
-                // If an earlier run sent this batch without learning its outcome, the outcome stays unknown despite
-                // this failure.
-                if !matches!(why, NotDone::Unknown(_)) && !self.tracker.may_be_done(batch.number) {
-                    self.tracker.give_back(batch.number);
-                }
-                // Report the first refusal in the file, because the user has to act on it. Without one, report the
-                // first batch that failed.
-                let rank = |number: u64, why: &NotDone| (!matches!(why, NotDone::Refused(_)), number);
-                let is_first = self
-                    .stopped
-                    .as_ref()
-                    .is_none_or(|(other, stopped)| rank(batch.number, &why) < rank(*other, stopped));
-                if is_first {
-                    self.stopped = Some((batch.number, why));
-                }
-            }
-        }
-    }
-
-    fn failed(&self, why: NotDone) -> Failure {
-        match why {
-            NotDone::Refused(refused) => Failure::refused(self.refused(&refused)),
-            NotDone::Unavailable(why) => Failure::unavailable(self.so_far(&why)),
-            NotDone::Blocked(failure) => self.with_progress(failure),
-            NotDone::Unknown(why) => Failure::unknown(self.so_far(&why)),
-        }
-    }
-
-    /// Describes for an error message how many rows are already imported, and how much stock was set.
-    fn progress(&self) -> String {
-        format!("{} of {} rows are in{}", self.tracker.rows(), self.checked.rows, self.tracker.stock_summary())
-    }
-
-    /// Appends the progress to a failure that does not wait for the batches in flight, so the progress is a lower
-    /// bound.
-    fn with_progress(&self, failure: Failure) -> Failure {
-        failure.and(format_args!("; at least {}", self.progress()))
-    }
-
-    fn so_far(&self, why: &str) -> String {
-        let next = if self.is_restart {
-            "run the same command again, but without --restart, to continue from here; no row takes effect twice"
-        } else if self.source.progress.is_some() {
-            "run the same command again to continue from here; no row takes effect twice"
-        } else {
-            "an import of standard input cannot continue: run it again with --existing keep"
-        };
-        format!("{why}; {}: {next}", self.progress())
-    }
-
-    fn refused(&self, refused: &Refused) -> String {
-        let mut text = refused.why.clone();
-        for (line, why) in refused.lines.iter().take(TOLD) {
-            text += &format!("\n{}: {why}", self.source.at(*line));
-        }
-        let others = refused.count.saturating_sub(refused.lines.len().min(TOLD) as u64);
-        if others > 0 {
-            text += &format!("\n... and {others} more");
-        }
-        text += &format!("\n{}; ", self.progress());
-        let first = if refused.has_remedy { "then" } else { "correct the file, and" };
-        text + &if !self.tracker.stock_summary().is_empty() {
-            format!(
-                "{first} run this again with --restart --existing update, but without --stock set, which would bring back \
-                 units that were sold since"
-            )
-        } else if self.tracker.is_begun() {
-            format!(
-                "{first} run this again with --restart --existing keep, which skips rows that are in, or with --restart \
-                 --existing update"
-            )
-        } else if refused.has_remedy {
-            "then run this again".to_owned()
-        } else {
-            "correct the file, or choose what to do with existing items: --existing keep or --existing update"
-                .to_owned()
+        Stop::Interrupted(failure) => {
+            let next = if args.restart {
+                "run the same command again, but without --restart, to continue from here; no row takes effect twice"
+            } else if can_resume {
+                "run the same command again to continue from here; no row takes effect twice"
+            } else {
+                "an import of standard input cannot continue: run it again with --existing keep"
+            };
+            failure.and(format_args!("; {progress}: {next}{undo}"))
         }
     }
 }

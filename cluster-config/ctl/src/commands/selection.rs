@@ -4,7 +4,7 @@ use std::{collections::HashSet, io::Read};
 
 use futures::{StreamExt, stream};
 use http_api::json::Item;
-use item_files::{Options, Outline, RawSheet, Sheet, find_items};
+use item_files::{ItemFile, Options, Places, Pricing, find_items};
 use plain_text::shown;
 
 use super::{
@@ -16,7 +16,11 @@ use crate::{
     cli::{ItemRef, Selection},
     failure::Failure,
     http::{Answer, RequestError},
-    import::{listing, plan, source::Source},
+    import::{
+        facts, listing,
+        questions::{print_notes, wrong},
+        source::Source,
+    },
     key::{self, Key},
     output::{bar, note, warn},
     warnings,
@@ -33,19 +37,20 @@ const MAX_LIST_BYTES: u64 = 256 << 20;
 pub async fn items(tools: &Tools, selection: &Selection) -> Result<Vec<Item>, Failure> {
     let mut named = selection.items.clone();
     let mut entries = Vec::new();
+    let mut places = Places::default();
     let source = selection.file.as_deref().map(Source::open_to_read).transpose()?;
     let options = selection.reading.options();
     match &source {
         Some(source) => match list_in(source)? {
             Some(list) if options == Options::default() => named = list,
             _ => {
-                let mut outline = Outline::default();
-                let sheet = RawSheet::read(source.again()?, &options)
-                    .and_then(|raw| raw.recognise(&options, &[], &mut outline))
-                    .inspect(|sheet| source.tell(&sheet.warnings()));
-                source.set_places(&outline.places);
-                source.print_notes();
-                entries = sheet.and_then(Sheet::keys).map_err(|faults| source.wrong(&faults))?;
+                let mut file = ItemFile::new(source.again()?, &options, &[], Pricing::FormOnly);
+                while let Some(sheet) = file.next_sheet() {
+                    let keys = sheet.and_then(|sheet| sheet.keys());
+                    entries.extend(keys.map_err(|faults| wrong(&source.name, &file.outline.places, faults))?);
+                }
+                places = file.outline.places;
+                print_notes(&source.name, &file.notes, &places, true);
             }
         },
         None if options != Options::default() => {
@@ -55,13 +60,13 @@ pub async fn items(tools: &Tools, selection: &Selection) -> Result<Vec<Item>, Fa
         }
         None => {}
     }
-    let revision = plan::newest_revision(&tools.store).await.map_err(|error| tools.store.failed(error, None))?;
+    let revision = facts::newest_revision(&tools.store).await?;
     let mut unknown = Vec::new();
     if !entries.is_empty()
         && let Some(source) = &source
     {
-        let related = plan::related_items(&tools.store, &entries, revision).await?;
-        let (found, missing) = find_items(&entries, &related).map_err(|faults| source.wrong(&faults))?;
+        let related = facts::related_items(&tools.store, &entries, revision).await?;
+        let (found, missing) = find_items(&entries, &related).map_err(|faults| wrong(&source.name, &places, faults))?;
         named = found.iter().map(|item| ItemRef::Number(item.item_number)).collect();
         unknown.extend(missing.into_iter().map(|(_, key)| key));
     }

@@ -9,7 +9,6 @@ use crate::{
     cli::{self, LocationAction, LocationSettings},
     failure::Failure,
     http::{Store, StoreRequest},
-    key,
     output::{note, warn},
     prompt,
 };
@@ -21,14 +20,6 @@ pub async fn locations(store: &Store) -> Result<Vec<Location>, Failure> {
 }
 
 /// Adds the locations that an import needs.
-pub async fn add_all(store: &Store, locations: &[Location]) -> Result<(), Failure> {
-    for (path, change) in locations.iter().map(import_plan::location_request) {
-        let request = StoreRequest::put(path, body(&change), &key::fresh());
-        store.send(&request).await.map_err(|error| store.failed(error, Some("run the same command again")))?;
-    }
-    Ok(())
-}
-
 pub async fn location(tools: &mut Tools, action: LocationAction) -> Result<(), Failure> {
     let listed = match action {
         LocationAction::List => tools.store.read::<LocationList>(StoreRequest::get("/v1/locations")).await?.locations,

@@ -1,7 +1,11 @@
 //! A request to the store, which can be sent to any front end.
 
 use bytes::Bytes;
-use reqwest::{Method, RequestBuilder, header::CONTENT_TYPE};
+use http_api::json::PreviewRequest;
+use reqwest::{
+    Method, RequestBuilder,
+    header::{CONTENT_TYPE, IF_MATCH},
+};
 
 use super::Client;
 use crate::problem::Problem;
@@ -55,6 +59,7 @@ pub struct StoreRequest {
     body: Option<Bytes>,
     key: Option<String>,
     min_revision: Option<u64>,
+    if_match: Option<String>,
     /// Whether an earlier run of the command may have sent this request with the same key.
     pub(super) is_repeated: bool,
 }
@@ -62,7 +67,7 @@ pub struct StoreRequest {
 impl StoreRequest {
     fn new(method: Method, path: impl Into<String>, key: Option<&str>) -> Self {
         let key = key.map(str::to_owned);
-        Self { method, path: path.into(), body: None, key, min_revision: None, is_repeated: false }
+        Self { method, path: path.into(), body: None, key, min_revision: None, if_match: None, is_repeated: false }
     }
 
     pub fn get(path: impl Into<String>) -> Self {
@@ -97,6 +102,13 @@ impl StoreRequest {
         Self::new(Method::DELETE, path, Some(key))
     }
 
+    /// A request of an import's plan or of an undo's, with the idempotency key `key`.
+    pub fn planned(request: &PreviewRequest, key: &str) -> Self {
+        let method = request.method.parse().unwrap_or(Method::POST);
+        let body = (method != Method::DELETE).then(|| request.body.get().as_bytes().to_vec());
+        Self { if_match: request.if_match.clone(), ..Self::write(method, &request.path, body, key) }
+    }
+
     /// Requires the read to see a state at least as new as `revision`.
     #[must_use]
     pub fn not_before(self, revision: u64) -> Self {
@@ -122,6 +134,9 @@ impl StoreRequest {
         }
         if let Some(key) = &self.key {
             request = request.header("idempotency-key", key);
+        }
+        if let Some(tag) = &self.if_match {
+            request = request.header(IF_MATCH, tag);
         }
         if let Some(revision) = self.min_revision {
             request = request.header("x-min-revision", revision);

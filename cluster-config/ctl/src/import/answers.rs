@@ -1,21 +1,23 @@
 //! Turns what a person types about a file's reading into options of the command line. The dialogue has no other state,
 //! so the command that it prints does exactly what was confirmed.
 
+use std::cell::RefCell;
+
 use clap::{Args, Parser};
 use item_files::{Outline, Remedy, escaped, field_names};
 
+use super::questions::{add_to, option_of};
 use crate::{
     cli::{Cli, Command, Import},
     command_line::CommandLine,
 };
 
 /// The options that an option replaces besides itself, because it excludes them or changes what they refer to.
-const REPLACED: [(&str, &[&str]); 5] = [
+const REPLACED: [(&str, &[&str]); 4] = [
     ("--sheet", &["--sheets"]),
     ("--sheets", &["--sheet"]),
     ("--location", &["--locations"]),
     ("--locations", &["--location"]),
-    ("--header-row", &["--column"]),
 ];
 /// The meanings that a column can have beside another, as a barcode can be the SKU.
 const KEYS: [&str; 3] = ["sku", "source_id", "product"];
@@ -69,14 +71,19 @@ impl Answers {
     }
 
     pub fn take(&mut self, remedy: &Remedy, outline: &Outline) {
-        remedy.arguments.chunks_exact(2).for_each(|pair| self.set(&pair[0], &pair[1], outline));
+        for setting in &remedy.settings {
+            match setting.name {
+                "end_holds" | "accept_shortage" | "heading_rows" => add_to(&mut self.command, setting),
+                _ => self.set(&option_of(setting), &setting.value, outline),
+            }
+        }
     }
 
     fn set_meaning(&mut self, position: usize, meaning: &str, outline: &Outline) -> Result<(), String> {
         let column = position.checked_sub(1).and_then(|at| outline.columns.get(at));
         let column =
             column.ok_or_else(|| format!("there is no column {position}: type 1 to {}", outline.columns.len()))?;
-        let is_named = ["option:", "attribute:"]
+        let is_named = ["option:", "attribute:", "quantity:"]
             .iter()
             .any(|kind| meaning.strip_prefix(kind).is_some_and(|name| !name.is_empty()));
         let meaning = match meaning.to_lowercase() {
@@ -116,10 +123,22 @@ impl Answers {
                 self.command
                     .replace("--header-row", &outline.header_row.map_or("none".to_owned(), |line| line.to_string()));
             }
+            // Another column keeps this meaning only if the two never share a sheet.
+            let is_apart = |other: &str| {
+                let columns = [other, key].map(|key| position_of(key, outline).map(|at| &outline.columns[at]));
+                matches!(columns, [Some(one), Some(other)] if one.is_apart_from(other))
+            };
             self.command.remove(option, |other| {
-                other == value || meaning != "none" && other.split('=').next() == Some(meaning)
+                let (earlier, column) = other.split_once('=').unwrap_or_default();
+                other == value || meaning != "none" && earlier == meaning && !is_apart(column)
             });
             return self.command.add(option, value);
+        }
+        if option == "--bad-values" {
+            return self.command.add(option, value);
+        }
+        if option == "--header-row" {
+            self.name_columns_by_position(outline);
         }
         let is_read = |name: &str| outline.visible_sheets.iter().any(|one| one.is_read && escaped(&one.name) == name);
         if option == "--sheet" && !(is_read(value) && outline.places.is_empty()) {
@@ -137,6 +156,28 @@ impl Answers {
         }
         self.command.replace(option, value);
     }
+
+    /// Keeps the meanings that were typed, although another header gives the columns other names.
+    fn name_columns_by_position(&mut self, outline: &Outline) {
+        let choices = RefCell::new(Vec::new());
+        self.command.remove("--column", |choice| {
+            let (meaning, key) = choice.split_once('=').unwrap_or_default();
+            let position =
+                position_of(key, outline).map(|at| (at + 1).to_string()).or(key.is_empty().then(String::new));
+            choices.borrow_mut().extend(position.map(|position| format!("{meaning}={position}")));
+            true
+        });
+        choices.into_inner().iter().for_each(|choice| self.command.add("--column", choice));
+    }
+}
+
+/// The index of the column that `key` names in `--column`.
+fn position_of(key: &str, outline: &Outline) -> Option<usize> {
+    let by_position =
+        key.parse::<usize>().ok().and_then(|position| position.checked_sub(1)).filter(|at| *at < outline.columns.len());
+    by_position.or_else(|| {
+        outline.columns.iter().position(|column| !key.is_empty() && column.name.to_lowercase() == key.to_lowercase())
+    })
 }
 
 /// Whether `import` itself has this option, and it has a value. The options that choose the store cannot change.

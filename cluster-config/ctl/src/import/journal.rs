@@ -1,17 +1,17 @@
 //! Reads what an import needs from the store's journal: past deliveries, the items' earlier prices, and the shelves
-//! that have moved since a count sheet was made.
+//! that have moved since a count sheet or a plan was made.
 
 use std::collections::{BTreeSet, HashSet};
 
 use catalog_model::v2::Cursor;
-use http_api::json::JournalPage;
+use http_api::json::{JournalEntry, JournalPage};
 use import_plan::{MoveReader, PastDeliveries};
 use item_files::ShelfMoves;
 
-use super::{rows::Rows, source::Source};
 use crate::{
     failure::Failure,
     http::{Store, StoreRequest, path_with},
+    output::spinner,
 };
 
 /// The most journal pages of price changes to read. An exported file is rarely older than that many changes.
@@ -58,14 +58,29 @@ pub async fn moves(store: &Store, revisions: BTreeSet<Cursor>) -> Result<ShelfMo
     }
 }
 
-/// Reads pairs of an item number and one of the item's earlier prices. They are only used for a warning, so the result
-/// is empty if the store refuses to show its journal.
+/// Calls `take` with each page of the journal after the cursor `since`.
+pub async fn each_page(store: &Store, since: &str, mut take: impl FnMut(&[JournalEntry])) -> Result<(), Failure> {
+    let progress = spinner("journal entries");
+    let mut after = since.to_owned();
+    loop {
+        let query = [("limit", "1000".to_owned()), ("read", "linearizable".to_owned()), ("after", after)];
+        let page: JournalPage = store.read(StoreRequest::get(path_with("/v1/journal", query))).await?;
+        progress.inc(page.entries.len() as u64);
+        take(&page.entries);
+        if !page.more {
+            progress.finish_and_clear();
+            return Ok(());
+        }
+        after = page.next;
+    }
+}
+
+/// Reads pairs of an item number and one of the item's earlier prices.
 pub async fn former_prices(store: &Store, min_revision: u64) -> Result<HashSet<(u64, u64)>, Failure> {
     let mut prices = HashSet::new();
     let mut after = None;
     for _ in 0..MAX_PRICE_PAGES {
-        let page = store.read_unless::<JournalPage>(request("price", after, min_revision), |_| true).await?;
-        let Some(page) = page else { break };
+        let page: JournalPage = store.read(request("price", after, min_revision)).await?;
         let lines = page.entries.iter().flat_map(|entry| &entry.lines);
         prices.extend(lines.filter_map(|line| Some((line.item_number, line.previous_unit_cost?))));
         if !page.more {
@@ -74,11 +89,4 @@ pub async fn former_prices(store: &Store, min_revision: u64) -> Result<HashSet<(
         after = Some(page.next);
     }
     Ok(prices)
-}
-
-/// Whether the import may revert a price change: some row has a price that its item had earlier.
-pub async fn may_revert(store: &Store, source: &Source) -> Result<bool, Failure> {
-    let former = former_prices(store, 0).await?;
-    let mut rows = Rows::new(source.again()?).map_err(|at| source.changed(&at))?;
-    Ok(std::iter::from_fn(|| rows.read()?.ok()?.row.ok()).any(|row| former.contains(&(row.item_number, row.cost))))
 }

@@ -1,201 +1,192 @@
-//! Sends one batch, and finds out whether it was done.
-//!
-//! # If the response was lost
-//!
-//! The batch is sent again with the same key. The store remembers the key for at least 24 hours, and repeats the first
-//! response. After that, it treats the batch as a new one:
-//!
-//! * With `--existing keep` or `update` the items end up the same, whether the batch was done before or not. Only the
-//!   counts of added and kept or updated items differ.
-//! * With `refuse` the store says that the numbers are taken, but possibly by this very file. So if *all* numbers of a
-//!   batch in doubt are taken, its rows are compared with the store. If each item has the title and topic of its row,
-//!   the batch was done. Cost and stock are not compared, because they may have changed since. If a row differs, the
-//!   operator gets its line and decides.
+//! Sends the parts of an import, several at a time. Each is recorded durably before it is sent, and its outcome after.
 
-use std::{borrow::Cow, collections::BTreeSet};
+use std::{
+    io,
+    time::{Duration, Instant},
+};
 
-use futures::{StreamExt, stream};
-use http_api::json::{ImportBatch, Imported, Item};
-use serde::Deserialize;
-use xxhash_rust::xxh3::xxh3_64;
+use futures::{StreamExt, stream::FuturesUnordered};
+use http_api::json::PreviewRequest;
+use import_plan::{
+    BatchSize, ITEMS_PATH,
+    record::{Done, Event, Sent},
+};
+use indicatif::ProgressBar;
 
-use super::{batches::Batch, refusals};
+use super::{
+    parts::{Part, Parts},
+    record_file::{RecordFile, not_written},
+    refusals,
+    saved_plan::Summary,
+};
 use crate::{
     advice,
     failure::Failure,
-    http::{RequestError, Store, StoreRequest},
-    problem::Problem,
+    http::{Answer, RequestError, Store, StoreRequest},
     warnings,
 };
 
-/// The most concurrent reads when a batch's rows are compared with the store.
-const LOOKS: usize = 16;
+/// Why a part has no outcome. The store's own message advises a new key, which an import does not let the user choose.
+const EXPIRED: &str = "a part of the file is too old for duplicate detection, and may have taken effect";
 
-/// Why an import batch did not succeed.
-#[derive(Debug, PartialEq)]
-pub enum NotDone {
-    /// The store refused the batch. None of its rows was imported.
-    Refused(Refused),
-    /// The store was unavailable. None of the batch's rows was imported.
-    Unavailable(String),
-    /// The batch may or may not have been imported.
-    Unknown(String),
-    /// The operator has blocked the batch, so running the import again cannot help.
-    Blocked(Failure),
+/// Why sending has stopped.
+#[derive(Debug)]
+pub enum Stop {
+    /// The store has refused a part, and would refuse it again.
+    Refused(String),
+    /// Running the same command again can help.
+    Interrupted(Failure),
+    /// Something else must be put right first, which the failure names.
+    Failed(Failure),
 }
 
-/// The store's refusal of an import batch, with the rows that caused it.
-#[derive(Debug, PartialEq)]
-pub struct Refused {
-    /// The reason, in one sentence.
-    pub why: String,
-    /// Whether `why` also says what to change.
-    pub has_remedy: bool,
-    /// The line numbers of the first refused rows, each with what is wrong.
-    pub lines: Vec<(u64, String)>,
-    pub count: u64,
-    /// The indexes within the batch of the refused rows whose items are withdrawn.
-    withdrawn: BTreeSet<usize>,
+pub struct Sender<'a> {
+    pub store: &'a Store,
+    pub record: &'a mut RecordFile,
+    /// The plan that is being sent. `None` if parts are only repeated to learn their outcome, so that nothing is sent
+    /// in place of a refused one.
+    pub plan: Option<&'a Summary>,
+    pub bar: &'a ProgressBar,
+    /// The most parts in flight.
+    pub most: usize,
 }
 
-/// The fields of a problem document that list wrong rows.
-#[derive(Deserialize)]
-struct WrongRows {
-    #[serde(default)]
-    items: Vec<WrongRow>,
-    count: Option<u64>,
+/// Whether a request may be in flight beside one that came before it: both only add items, or only change them.
+fn kind(request: &PreviewRequest) -> Option<bool> {
+    (request.path == ITEMS_PATH).then(|| request.body.get().contains(r#""existing":"update""#))
 }
 
-#[derive(Deserialize)]
-struct WrongRow {
-    index: usize,
-    item_number: serde_json::Value,
-    why: String,
-}
-
-/// Sends `batch` with the idempotency key `key`. `may_be_done` says whether an earlier run sent it without learning its
-/// outcome. With `skips_withdrawn`, the rows of withdrawn items are dropped from a refused batch, and the rest is sent
-/// again. Returns the batch's totals, and the line numbers of rows that were dropped because their items are
-/// withdrawn.
-pub async fn send(
-    store: &Store,
-    batch: &Batch,
-    key: &str,
-    may_be_done: bool,
-    skips_withdrawn: bool,
-) -> Result<(Imported, Vec<u64>), NotDone> {
-    let mut rest = Cow::Borrowed(batch);
-    let mut rest_key = key.to_owned();
-    let mut skipped = Vec::new();
-    // A refusal lists only some of the withdrawn items, so several rounds may be needed. Each round drops at least one
-    // row.
-    while !rest.lines.is_empty() {
-        let withdrawn = match send_whole(store, &rest, &rest_key, may_be_done).await {
-            Err(NotDone::Refused(refused)) if skips_withdrawn && !refused.withdrawn.is_empty() => refused.withdrawn,
-            other => return other.map(|sum| (sum, skipped)),
-        };
-        let rest = rest.to_mut();
-        let mut body: ImportBatch = serde_json::from_slice(&rest.body).expect("this program wrote the batch");
-        for index in withdrawn.into_iter().rev() {
-            body.items.remove(index);
-            skipped.push(rest.lines.remove(index));
-        }
-        skipped.sort_unstable();
-        rest.body = serde_json::to_vec(&body).expect("a struct of text and numbers is always JSON");
-        rest_key = format!("{key}.{:x}", xxh3_64(&rest.body));
-    }
-    Ok((Imported::default(), skipped))
-}
-
-/// Why a batch has no outcome. The store's own message advises a new key, which an import does not let the user choose.
-pub const EXPIRED: &str = "a part of the file is too old for duplicate detection, and may have taken effect";
-
-async fn send_whole(store: &Store, batch: &Batch, key: &str, may_be_done: bool) -> Result<Imported, NotDone> {
-    match store.send(&StoreRequest::post("/v1/items:batch", batch.body.clone(), key)).await {
-        Ok(answer) => {
-            warnings::print(&answer);
-            // The batch was imported, but the response with its totals cannot be parsed.
-            answer.json().map_err(|_| NotDone::Unknown("the response could not be parsed".to_owned()))
-        }
-        Err(RequestError::Refused { problem, doubt }) => refused(store, batch, &problem, doubt || may_be_done).await,
-        Err(RequestError::Unrepeatable { problem, doubt }) if problem.is_blocked() => Err(NotDone::Blocked(
-            store.failed(RequestError::Unrepeatable { problem, doubt: doubt || may_be_done }, None),
-        )),
-        Err(RequestError::Unrepeatable { .. }) => Err(NotDone::Unknown(EXPIRED.to_owned())),
-        Err(RequestError::Unknown(why)) => Err(NotDone::Unknown(why)),
-        Err(error) if may_be_done => Err(NotDone::Unknown(error.into_detail())),
-        Err(error) => Err(NotDone::Unavailable(error.into_detail())),
-    }
-}
-
-async fn refused(store: &Store, batch: &Batch, problem: &Problem, doubt: bool) -> Result<Imported, NotDone> {
-    let refusal = refusal(batch, problem);
-    match problem.code.as_str() {
-        // The batch took too long to arrive, and expired. If it is sent again, the store treats it as a new batch.
-        "expired" if doubt => Err(NotDone::Unknown(EXPIRED.to_owned())),
-        "expired" => Err(NotDone::Unavailable(problem.detail.clone())),
-        "number-taken" if doubt && refusal.count == batch.lines.len() as u64 => {
-            let different = different(store, batch).await?;
-            if different.is_empty() {
-                return Ok(Imported { added: batch.lines.len() as u64, ..Imported::default() });
+impl Sender<'_> {
+    /// Sends all `parts`. Fewer are in flight while the network is slow. After a failure no further part is sent.
+    pub async fn send(&mut self, mut parts: Parts) -> Result<(), Stop> {
+        let store = self.store;
+        let mut under_way = FuturesUnordered::new();
+        let mut kind_under_way = None;
+        let mut size = BatchSize::new();
+        let mut bytes_in_flight = 0;
+        let mut stopped: Option<(u64, Stop)> = None;
+        loop {
+            let mut begun = Vec::new();
+            while stopped.is_none() && under_way.len() + begun.len() < self.most {
+                let is_idle = under_way.len() + begun.len() == 0;
+                let Some(bytes) = size.bytes_beside(bytes_in_flight) else { break };
+                let Some(part) = parts.next(bytes).map_err(|error| self.unreadable(&error))? else { break };
+                let own_kind = kind(&part.sent.request);
+                if !is_idle && (own_kind.is_none() || own_kind != kind_under_way) {
+                    parts.put_first(part);
+                    break;
+                }
+                kind_under_way = own_kind;
+                if !part.is_repeated {
+                    self.append(Event::Sent(part.sent.clone()))?;
+                }
+                if part.sent.request.lines.is_empty() && !part.sent.left_out.is_empty() {
+                    self.finish(&part.sent, Done::default())?;
+                    continue;
+                }
+                bytes_in_flight += part.sent.request.body.get().len();
+                begun.push((part, bytes_in_flight));
             }
-            let why = "an earlier run sent these rows and got no response, and the items with their numbers are not as in the file";
-            let count = different.len() as u64;
-            Err(NotDone::Refused(Refused {
-                why: why.to_owned(),
-                has_remedy: false,
-                lines: different,
-                count,
-                withdrawn: BTreeSet::new(),
-            }))
+            // One sync serves both the parts about to be sent and the outcomes since the last.
+            self.record.sync().map_err(|error| Stop::Failed(not_written(&self.record.path, &error)))?;
+            under_way.extend(begun.into_iter().map(|(part, bytes)| send_once(store, part, bytes)));
+            let Some((part, result, bytes, took)) = under_way.next().await else { break };
+            bytes_in_flight -= part.sent.request.body.get().len();
+            if part.sent.request.path == ITEMS_PATH {
+                size.record(bytes, took);
+            }
+            let number = part.sent.part;
+            if let Err(stop) = self.take(part, result, &mut parts).await {
+                // Report the first refusal in the file, because the user has to act on it.
+                let rank = |number: u64, stop: &Stop| (!matches!(stop, Stop::Refused(_)), number);
+                if stopped.as_ref().is_none_or(|(earlier, known)| rank(number, &stop) < rank(*earlier, known)) {
+                    stopped = Some((number, stop));
+                }
+            }
         }
-        _ => Err(NotDone::Refused(refusal)),
+        stopped.map_or(Ok(()), |(_, stop)| Err(stop))
     }
-}
 
-fn refusal(batch: &Batch, problem: &Problem) -> Refused {
-    let wrong: WrongRows =
-        serde_json::from_value(problem.fields.clone()).unwrap_or(WrongRows { items: Vec::new(), count: None });
-    let count = wrong.count.unwrap_or(wrong.items.len() as u64);
-    let withdrawn = wrong.items.iter().filter(|row| row.why == "withdrawn" && row.index < batch.lines.len());
-    let withdrawn = withdrawn.map(|row| row.index).collect();
-    let single = problem.fields["index"].as_u64().and_then(|index| batch.lines.get(index as usize));
-    let single = single.map(|line| (*line, "this row was refused".to_owned()));
-    let line = |row: WrongRow| {
-        let why = match row.why.as_str() {
-            "taken" => format!("item {} is there already", row.item_number),
-            "withdrawn" => format!("item {} was withdrawn, and its number is never used again", row.item_number),
-            why => format!("item {}: {why}", row.item_number),
-        };
-        Some((*batch.lines.get(row.index)?, why))
-    };
-    let explanation = refusals::explain(problem);
-    let why = match problem.code.as_str() {
-        "number-taken" => format!("{count} rows have numbers that are taken, so nothing of their part was added"),
-        _ => explanation.clone().unwrap_or_else(|| advice::of(problem)),
-    };
-    let lines = wrong.items.into_iter().filter_map(line).chain(single).collect();
-    Refused { why, has_remedy: explanation.is_some(), lines, count, withdrawn }
-}
-
-/// Returns the line numbers of the batch's rows whose items are withdrawn, or have a different title or topic in the
-/// store, each with a message.
-async fn different(store: &Store, batch: &Batch) -> Result<Vec<(u64, String)>, NotDone> {
-    let looks = batch.rows().into_iter().zip(&batch.lines).map(|(row, line)| async move {
-        // Use a linearizable read, because a stale state may show the item as it was before the batch.
-        let request = StoreRequest::get(format!("/v1/items/{}?read=linearizable", row.item_number));
-        let n = row.item_number;
-        match store.send(&request).await {
+    /// Records the result of a part.
+    async fn take(&mut self, part: Part, result: Result<Answer, RequestError>, parts: &mut Parts) -> Result<(), Stop> {
+        let Part { sent, is_repeated } = part;
+        let unknown = |why: &str| Stop::Interrupted(Failure::unknown(why));
+        let stop = match result {
             Ok(answer) => {
-                let item: Item =
-                    answer.json().map_err(|_| NotDone::Unknown("the response could not be parsed".to_owned()))?;
-                let same = (&item.title, &item.topic) == (&row.title, &row.topic);
-                Ok((!same).then(|| (*line, format!("item {n} has another title or topic"))))
+                self.bar.suspend(|| warnings::print(&answer));
+                let done = answer.json().map_err(|_| unknown("the response could not be parsed"))?;
+                return self.finish(&sent, done);
             }
-            Err(RequestError::Refused { .. }) => Ok(Some((*line, format!("item {n} was withdrawn")))),
-            Err(error) => Err(NotDone::Unknown(error.into_detail())),
-        }
-    });
-    let looks: Vec<Result<Option<(u64, String)>, NotDone>> = stream::iter(looks).buffered(LOOKS).collect().await;
-    looks.into_iter().filter_map(Result::transpose).collect()
+            Err(RequestError::Unknown(why)) => return Err(unknown(&why)),
+            Err(RequestError::Unrepeatable { problem, doubt }) if problem.is_blocked() => {
+                let failure =
+                    self.store.failed(RequestError::Unrepeatable { problem, doubt: doubt || is_repeated }, None);
+                if doubt || is_repeated {
+                    return Err(Stop::Failed(failure));
+                }
+                Stop::Failed(failure)
+            }
+            Err(RequestError::Unrepeatable { .. }) => return Err(unknown(EXPIRED)),
+            // The part took too long to arrive. If it is sent again, the store treats it as a new one.
+            Err(RequestError::Refused { problem, doubt }) if problem.code == "expired" && (doubt || is_repeated) => {
+                return Err(unknown(EXPIRED));
+            }
+            // These refusals come before the store looks at the key, so they say nothing of an earlier attempt.
+            Err(RequestError::Refused { problem, doubt }) if problem.is_denied() && (doubt || is_repeated) => {
+                return Err(unknown(&problem.detail));
+            }
+            Err(RequestError::Refused { problem, .. }) if problem.code == "expired" || problem.is_closed() => {
+                Stop::Interrupted(Failure::unavailable(advice::of(&problem)))
+            }
+            Err(RequestError::Refused { problem, .. }) => {
+                if is_repeated
+                    && refusals::is_own_conflict(self.store, &sent.request, &problem)
+                        .await
+                        .map_err(Stop::Interrupted)?
+                {
+                    return self.finish(&sent, Done::default());
+                }
+                self.append(Event::NotDone { part: sent.part })?;
+                let Some(plan) = self.plan else { return Ok(()) };
+                let Some(sent) = refusals::remainder(&sent, &problem, plan.skips_withdrawn) else {
+                    return Err(Stop::Refused(refusals::describe(
+                        &sent.request,
+                        &problem,
+                        &self.record.record.header.name,
+                        &plan.places,
+                    )));
+                };
+                parts.put_first(Part { sent, is_repeated: false });
+                return Ok(());
+            }
+            Err(error) if is_repeated => return Err(unknown(&error.into_detail())),
+            Err(error) => Stop::Interrupted(Failure::unavailable(error.into_detail())),
+        };
+        self.append(Event::NotDone { part: sent.part })?;
+        Err(stop)
+    }
+
+    fn finish(&mut self, sent: &Sent, done: Done) -> Result<(), Stop> {
+        self.bar.inc(sent.rows);
+        self.append(Event::Done(Done { part: sent.part, ..done }))
+    }
+
+    fn append(&mut self, event: Event) -> Result<(), Stop> {
+        self.record.append(event).map_err(|error| Stop::Failed(not_written(&self.record.path, &error)))
+    }
+
+    fn unreadable(&self, error: &io::Error) -> Stop {
+        let name = &self.record.record.header.name;
+        Stop::Failed(Failure::refused(format_args!(
+            "the saved plan of {name} cannot be read: {error}; start over with --restart"
+        )))
+    }
+}
+
+/// `bytes` is the size of this part and of those in flight before it.
+async fn send_once(store: &Store, part: Part, bytes: usize) -> (Part, Result<Answer, RequestError>, usize, Duration) {
+    let began = Instant::now();
+    let result =
+        store.send(&StoreRequest::planned(&part.sent.request, &part.sent.key).repeated(part.is_repeated)).await;
+    (part, result, bytes, began.elapsed())
 }

@@ -21,7 +21,7 @@ fn an_interrupted_import_by_key_adds_and_counts_once() {
     import("").expect(1).says("catalogctl currency");
     run(&store, "currency EUR").expect(0);
     import(" --preview").expect(0).prints("€7.50, 9 in stock").prints("1100 would be added");
-    store.reply_with(vec![Reply::Serve; 3].into_iter().chain([Reply::LoseAnswer, DOWN]));
+    store.reply_with([Reply::ServeReads, Reply::LoseAnswer, DOWN]);
     import("").expect(4);
     store.forget();
     import(" --decimal point").expect(1).says("other options");
@@ -29,14 +29,18 @@ fn an_interrupted_import_by_key_adds_and_counts_once() {
     assert_eq!(store.state().item_numbers().len(), 1100);
     assert_eq!(store.state().item(1100).cost, 110_050);
     import("").expect(1).says("--existing update");
-    import(" --existing update").expect(0).prints("0 added, 0 updated, 1100 kept");
+    import(" --existing update --stock keep").expect(0).prints("0 added, 0 updated, 1100 kept");
 
     fs::write(&file, "sku,qty\nS2,20\nnone,1\n").unwrap();
-    store.reply_with(vec![Reply::Serve; 5].into_iter().chain([Reply::LoseAnswer, DOWN]));
-    import("").expect(4).says("line 3: \"none\"");
+    store.reply_with([Reply::ServeReads, Reply::LoseAnswer, DOWN]);
+    import(" --stock set").expect(4).says("line 3: \"none\"");
     store.state().sell(2, 15);
-    import("").expect(0).prints("1 updated");
-    assert_eq!((store.state().item(2).quantity, fs::read_dir(&folder).unwrap().count()), (5, 1));
+    import(" --stock set").expect(0).prints("1 updated");
+    assert_eq!(
+        (store.state().item(2).quantity, fs::read_dir(&folder).unwrap().count()),
+        (5, 3),
+        "the file and two undo files"
+    );
 }
 
 #[test]

@@ -26,6 +26,10 @@ fn counted(count: u64) -> (TempDir, PathBuf) {
     (folder, path)
 }
 
+pub fn progress_of(file: &Path) -> PathBuf {
+    file.with_extension("csv.import-progress")
+}
+
 pub fn arguments(file: &Path) -> [&str; 8] {
     ["import", file.to_str().expect("UTF-8"), "--existing", "update", "--stock", "set", "--timeout", "30"]
 }
@@ -38,7 +42,7 @@ fn an_import_sets_stock_if_asked_to() {
     assert_eq!(Vec::from_iter((1..=10).map(|n| store.state().item(n).quantity)), Vec::from_iter(1..=10));
     ctl(&store, &arguments(&file)[..2]).expect(1);
     let keep = [&arguments(&file)[..2], &["--existing", "keep", "--stock", "set"]].concat();
-    ctl(&store, &keep).expect(2).says("--existing update");
+    ctl(&store, &keep).expect(2).says("leave out --existing");
     ctl(&store, &["import", "-", "--existing", "update", "--stock", "set"]).expect(2).says("needs a file");
 }
 
@@ -78,24 +82,24 @@ fn a_count_below_the_held_units_ends_holds_only_if_asked_to() {
 }
 
 #[test]
-fn a_refused_import_reports_its_finished_counts_and_continues() {
+fn counts_below_the_held_units_stop_an_import_and_its_preview_before_anything_changes() {
     let store = FakeStore::open(1003);
     run(&store, "add-stock 1001 2000").expect(0);
     run(&store, "add-stock 1003 2000").expect(0);
     run(&store, "hold 1001x1500 1003x1500").expect(0);
     let (_folder, file) = counted(1003);
+    for more in [&[][..], &["--preview"]] {
+        let refused = ctl(&store, &[&arguments(&file)[..], more].concat()).expect(1);
+        let refused =
+            refused.says(":1002: 1001 counted, but 1500 sold or held").says(":1004: 1003").says("--end-holds");
+        assert!(!refused.err.contains("again"), "{refused:?}");
+    }
+    assert_eq!(store.state().item(7).quantity, 100);
     // Item 100 has its 100 units already.
-    ctl(&store, &arguments(&file))
-        .expect(1)
-        .says(":1002: item 1001: 1001 counted, 1500 held")
-        .says(":1004: item 1003")
-        .says("the stock of 999 items was set");
-    assert_eq!(store.state().item(1002).quantity, 100);
-    store.state().sell(7, 1);
     ctl(&store, &[&arguments(&file)[..], &["--end-holds"]].concat())
         .expect(0)
         .says("1002 items was set (holds ended: 1)");
-    assert_eq!([7, 1001, 1002, 1003].map(|n| store.state().item(n).quantity), [6, 1001, 1002, 1003]);
+    assert_eq!([7, 1001, 1002, 1003].map(|n| store.state().item(n).quantity), [7, 1001, 1002, 1003]);
 }
 
 #[test]
@@ -111,26 +115,18 @@ fn a_count_whose_response_is_lost_is_applied_once() {
     store.reply_with([Reply::ServeReads, Reply::LoseAnswer, OUTAGE]);
     ctl(&store, &arguments(&file)).expect(4);
     store.state().sell(3, 1);
-    ctl(&store, &arguments(&file)[..4]).expect(1).says("another --stock");
-    ctl(&store, &[&arguments(&file)[..], &["--end-holds"]].concat()).expect(0).says("the stock of 3 items was set");
+    ctl(&store, &arguments(&file)[..4]).expect(1).says("other options");
+    ctl(&store, &arguments(&file)).expect(0).says("the stock of 3 items was set");
     assert_eq!([1, 2, 3].map(|n| store.state().item(n).quantity), [1, 2, 2]);
 }
 
 #[test]
-fn a_stored_progress_file_with_single_changes_continues_and_reports_those_in_doubt() {
+fn an_import_that_the_previous_release_began_is_not_begun_again_unasked() {
     let store = FakeStore::open(3);
     let (_folder, file) = counted(3);
-    store.reply_with([Reply::ServeReads, Reply::Refuse(503, "outcome-unknown", None), OUTAGE]);
-    ctl(&store, &arguments(&file)).expect(4);
-    let path = catalogctl::import::progress::path_of(&file);
-    let mut progress: Value = serde_json::from_slice(&fs::read(&path).expect("a file")).expect("JSON");
-    let change = json!({
-        "item_number": 2, "quantity": 2, "revision": 10, "add_quantity": -98, "if_match": "\"10\"", "key": "a"
-    });
-    progress["restocked"] = json!({"rows": 2, "in_doubt": [change], "set": 1, "unsure": []});
-    fs::write(path, progress.to_string()).expect("a file");
-    ctl(&store, &arguments(&file)).expect(4).says("catalogctl set-stock: 2\n");
-    assert_eq!([1, 2, 3].map(|n| store.state().item(n).quantity), [100, 100, 3]);
+    fs::write(progress_of(&file), json!({"rows": 3, "restocked": {"rows": 2}}).to_string()).expect("a file");
+    ctl(&store, &arguments(&file)).expect(1).says("finish it with that release");
+    assert!(store.keys().is_empty());
 }
 
 #[test]
@@ -138,20 +134,26 @@ fn a_refusal_for_an_unfinished_upgrade_is_shown_and_nothing_is_sent_instead() {
     let (_folder, file) = counted(3);
     let update = &arguments(&file)[..4];
     for command in [&["set-stock", "1", "5"], &arguments(&file)[..], update] {
-        let store = FakeStore::open(3);
+        let store = FakeStore::open(2);
         store.reply_with([Reply::ServeReads, Reply::Refuse(409, "upgrade-required", None)]);
         ctl(&store, command).expect(1).says("detail of upgrade-required");
         assert_eq!(store.keys().len(), 1, "{command:?}");
-        let _ = fs::remove_file(catalogctl::import::progress::path_of(&file));
+        assert!(!progress_of(&file).exists());
     }
 }
 
 /// Makes the pending count of an import so old that its key is forgotten.
 fn age(store: &FakeStore, file: &Path) {
-    let path = catalogctl::import::progress::path_of(file);
-    let mut progress: Value = serde_json::from_slice(&fs::read(&path).expect("a file")).expect("JSON");
-    progress["restocked"]["pending"]["sent_at"]["secs_since_epoch"] = 1.into();
-    fs::write(path, progress.to_string()).expect("a file");
+    let path = progress_of(file);
+    let aged = |line: &str| {
+        let mut event: Value = serde_json::from_str(line).expect("JSON");
+        if let Some(sent) = event.get_mut("sent") {
+            sent["time_ms"] = 1.into();
+        }
+        format!("{event}\n")
+    };
+    let record: String = fs::read_to_string(&path).expect("a file").lines().map(aged).collect();
+    fs::write(path, record).expect("a file");
     store.forget();
 }
 

@@ -1,9 +1,7 @@
 //! A delivery adds its units once, and changes nothing else.
 
-use std::fs;
-
 use crate::{
-    Run, at_terminal, ctl_with_input,
+    Run, ctl_with_input,
     fake_store::{FakeStore, Reply},
     questions::euro_store,
     run,
@@ -38,7 +36,7 @@ fn a_delivery_is_added_once_however_it_is_saved() {
     let asked =
         deliver(&store, "\u{feff}Menge;SKU\r\n5;B\r\n2;A\r\n4;A\r\n", &[]).expect(1).says("was added already").err;
     assert_eq!(stock(&store), [46, 15, 1]);
-    let another = asked.rsplit_once("--delivery ").unwrap().1.trim();
+    let another = asked.split_once("--delivery ").unwrap().1.lines().next().unwrap();
     deliver(&store, NOTE, &["--delivery", another]).expect(0);
     deliver(&store, NOTE, &["--delivery", another]).expect(1).says("was added already");
     assert_eq!(stock(&store), [52, 20, 1]);
@@ -81,7 +79,7 @@ fn a_delivery_is_matched_by_barcode_and_refuses_what_is_unclear() {
     deliver(&store, "Code,EAN,Qty\nSUPPLIER-7,4012345678901,3\n", &[]).expect(0);
     deliver(&store, "SKU,Qty\nA,-2\n", &[]).expect(1).says("a delivery only adds units");
     deliver(&store, "SKU,Qty,Delivered\nA,10,8\n", &[]).expect(1).says("\"Qty\" and \"Delivered\" disagree");
-    deliver(&store, "SKU,Price\nA,2\n", &[]).expect(1).says("a delivery needs its units");
+    deliver(&store, "SKU,Price\nA,2\n", &[]).expect(1).says("no column is known to have the quantities");
     deliver(&store, "SKU,Qty\nA,0\nB,\n", &[]).expect(1).says("no row has any units");
     deliver(&store, NOTE, &["--existing", "keep"]).expect(2);
     assert_eq!(stock(&store), [40, 10, 4]);
@@ -114,16 +112,16 @@ fn a_delivery_asks_for_its_location_and_about_promised_units() {
 }
 
 #[test]
-fn a_terminal_asks_count_or_delivery_and_a_script_keeps_its_count() {
-    let (store, folder) = (stocked_store(), tempfile::tempdir().unwrap());
-    let file = folder.path().join("note.csv");
-    let import = format!("import {}", file.display());
-    fs::write(&file, "SKU,Description,Qty,Unit price\nA,Mug blue,6,4.10\n").unwrap();
-    at_terminal(&store, &import).expect(1).prints("is \"Qty\" a count or a delivery?").prints("b) if it is a delivery");
-    assert_eq!(stock(&store), [40, 10, 1]);
-    run(&store, &import).expect(0).says("\"Qty\" is taken as a count");
-    assert_eq!((stock(&store), store.state().item(1).cost), ([6, 10, 1], 410));
-    fs::write(&file, "SKU,Stock\nA,7\n").unwrap();
-    at_terminal(&store, &import).expect(0);
-    assert_eq!(stock(&store), [7, 10, 1]);
+fn the_rows_of_a_recent_delivery_under_a_new_name_are_a_question() {
+    let store = stocked_store();
+    deliver(&store, NOTE, &["--delivery", "Monday"]).expect(0);
+    deliver(&store, NOTE, &["--delivery", "Tuesday"])
+        .expect(1)
+        .says("\"Monday\" has added the same units")
+        .says("--stock add-again");
+    assert_eq!(stock(&store), [46, 15, 1]);
+    let again = ["import", "-", "--stock", "add-again", "--delivery", "Tuesday"];
+    ctl_with_input(&store, &again, NOTE).expect(0);
+    ctl_with_input(&store, &again, NOTE).expect(1).says("was added already");
+    assert_eq!(stock(&store), [52, 20, 1]);
 }

@@ -59,6 +59,7 @@ impl Desk {
         let mut command = Command::new(name);
         command.current_dir(&self.folder).env("CATALOG_STORE_ADDRESS", &self.store.address);
         command.env_remove("CATALOG_STORE_CONFIG").env("NO_COLOR", "1").env("SHELL", "/bin/sh");
+        command.env("XDG_STATE_HOME", env!("CARGO_TARGET_TMPDIR"));
         command
     }
 

@@ -195,13 +195,15 @@ fn a_change_of_many_items_asks_about_each_until_an_answer_is_missing() {
     desk.script(&format!("{PROGRAM} import items")).expect(0);
     let costs = || [1, 2, 3].map(|number| desk.store.state().item(number).cost);
     run(&desk.store, "change 1 2 3 --on-sale yes").expect(1).says("refused: 3").says("--price");
-    answer(&desk, "change 1 2 3 --on-sale yes", &["cheap", "12.50", ""]).expect(1).prints("changed: 1; refused: 2");
+    answer(&desk, "change 1 2 3 --on-sale yes", &["y", "cheap", "12.50", ""])
+        .expect(1)
+        .prints("changed: 1; refused: 2");
     answer(&desk, "change 2 --on-sale yes", &["0"]).expect(0).prints("item 2 has no price");
-    answer(&desk, "change 1 2 3 --on-sale yes", &["3"]).expect(0).prints("items changed: 3");
+    answer(&desk, "change 1 2 3 --on-sale yes", &["y", "3"]).expect(0).prints("items changed: 3");
     assert_eq!(costs(), [1250, 0, 300]);
 
     run(&desk.store, "change 1 2 --tracked no").expect(0);
-    answer(&desk, "change 1 2 --tracked yes", &["4", "y", "6", "y"]).expect(0).prints("items changed: 2");
+    answer(&desk, "change 1 2 --tracked yes", &["y", "4", "y", "6", "y"]).expect(0).prints("items changed: 2");
     assert_eq!([1, 2].map(|number| desk.store.state().item(number).quantity), [4, 6]);
 }
 

@@ -3,7 +3,7 @@
 use crate::{ctl_with_input, fake_store::FakeStore, run};
 
 #[test]
-fn a_bad_import_is_undone_with_its_file_or_a_list() {
+fn several_items_are_chosen_by_a_file_or_a_list_and_withdrawn_only_with_consent() {
     let store = FakeStore::open(2);
     let file = format!("sku,name,qty\n{}", (1..=40).map(|n| format!("S{n},Thing,1\n")).collect::<String>());
     let with_file = |line: &str, file: &str| ctl_with_input(&store, &line.split(' ').collect::<Vec<_>>(), file);
@@ -15,8 +15,10 @@ fn a_bad_import_is_undone_with_its_file_or_a_list() {
     assert_eq!([3, 4, 5].map(|item| store.state().item(item).topic.to_string()), ["Wrong", "Wrong", "Other"]);
     run(&store, "change 3 4 --sku X").expect(2).says("one item at a time");
     with_file("withdraw --file - --preview", &file).expect(0).prints("would be withdrawn: 40");
-    run(&store, "withdraw 3 sku:S2").expect(0).prints("withdrawn: 2");
-    with_file("withdraw --file -", &file).expect(0).prints("withdrawn: 38");
+    run(&store, "withdraw 3 sku:S2").expect(1).says("--yes");
+    with_file("withdraw --file -", &file).expect(1).says("catalogctl undo");
+    run(&store, "withdraw 3 sku:S2 --yes").expect(0).prints("withdrawn: 2");
+    with_file("withdraw --file - --yes", &file).expect(0).prints("withdrawn: 38");
     assert_eq!(store.state().item_numbers(), [1, 2]);
 }
 
@@ -55,10 +57,12 @@ fn an_import_counts_the_prices_that_it_changes_and_checks_their_currency() {
     let store = FakeStore::open(3);
     run(&store, "currency JPY").expect(0);
     let export = run(&store, "export").expect(0).out;
-    let import = |file: &str| ctl_with_input(&store, &["import", "-", "--existing", "update"], file);
+    let import = |file: &str| {
+        ctl_with_input(&store, &["import", "-", "--existing", "update", "--changed-items", "overwrite"], file)
+    };
     run(&store, "set-cost 2 7").expect(0);
-    import(&export).expect(0).says("that change: 1");
-    import("item_number,price\n1,5\n2,8\n3,9\n").expect(0).says("that change: 2");
+    import(&export).expect(0).says("prices that fall: 1");
+    import("item_number,price\n1,5\n2,8\n3,9\n").expect(0).says("prices that rise: 2");
     run(&store, "currency EUR --keep-prices").expect(0);
     import(&export).expect(1).says("JPY");
 }

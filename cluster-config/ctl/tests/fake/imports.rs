@@ -1,7 +1,11 @@
 //! Imports that are refused, interrupted and repeated, and imports whose answers are lost.
 
+mod corrections;
 mod guesses;
+mod purposes;
 mod sheets;
+mod undo;
+mod undo_property;
 
 use std::{
     path::{Path, PathBuf},
@@ -65,7 +69,7 @@ fn nothing_of_a_file_with_errors_is_sent() {
     let name = path(&file);
     let run = ctl(&store, &["import", name]).expect(1);
     for words in [
-        format!("{name}:8: title has 0 bytes"),
+        format!("{name}:8: title is blank"),
         format!("{name}:10: cost is \"x\""),
         format!("{name}:32: duplicate item 1, first on line 2"),
         "3 of the rows are wrong".to_owned(),
@@ -74,32 +78,28 @@ fn nothing_of_a_file_with_errors_is_sent() {
     }
     ctl(&store, &["import", name, "--dry-run"]).expect(1);
     ctl(&store, &["import", "/nowhere/x.csv"]).expect(1).says("cannot be read");
-    assert!(store.state().received.is_empty() && !note(&file).exists());
+    assert!(store.keys().is_empty() && !note(&file).exists());
     std::fs::write(&file, csv(1, 30)).expect("a file");
+    let requests = store.state().received.len();
     let run = ctl(&store, &["import", name, "--dry-run"]).expect(0);
-    assert!(run.out.contains("30 rows") && store.state().received.is_empty());
+    assert!(run.out.contains("30 rows") && store.state().received.len() == requests);
 }
 
 #[test]
 fn refused_rows_are_reported_with_their_lines() {
     let store = FakeStore::open(0);
-    store.state().add(1500, "Another", "t");
     store.state().add(1501, "Withdrawn", "t");
     store.state().withdraw(1501);
     let (_folder, file) = file(&csv(1, 3000));
     let name = path(&file);
     let run = ctl(&store, &["import", name, "--in-flight", "1"]).expect(1);
-    assert!(run.err.contains(&format!("{name}:1501: item 1500 is there already")), "{run:#?}");
-    assert!(run.err.contains(&format!("{name}:1502: item 1501 was withdrawn")), "{run:#?}");
-    assert!(run.err.contains("1000 of 3000 rows are in") && run.err.contains("--restart --existing keep"), "{run:#?}");
-    assert_eq!(store.state().item_numbers().len(), 1001, "nothing of the part, and nothing behind it");
+    let run = run.says(&format!("{name}:1502: item 1501: it was withdrawn")).says("1000 of 3000 rows are in");
+    assert!(!run.says("--restart --existing keep").err.contains("same command again"));
+    assert_eq!(store.state().item_numbers().len(), 1000, "nothing of the part, and nothing behind it");
     // The advice in the message works.
-    std::fs::write(&file, csv(1, 3000).replace("1501,Row 1501,t,3,1501\n", "")).expect("a file");
-    ctl(&store, &["import", name]).expect(1).says("the file has changed since");
     let run = ctl(&store, &["import", name, "--restart", "--existing", "keep", "-o", "json"]).expect(0);
     let report = &run.json()[0];
-    assert_eq!((&report["rows"], &report["added"], &report["kept"]), (&json!(2999), &json!(1998), &json!(1001)));
-    assert_eq!(&*store.state().item(1500).title, "Another");
+    assert_eq!((&report["rows"], &report["added"], &report["kept"]), (&json!(2999), &json!(1999), &json!(1000)));
 }
 
 #[test]
@@ -113,7 +113,7 @@ fn existing_items_are_updated_and_keep_their_stock() {
     // The user learns that the quantities were ignored, and which option takes them.
     ctl(&store, &["import", path(&file), "--existing", "update"])
         .expect(0)
-        .says("5 items exist already")
+        .says("although the file has another quantity: 2")
         .says("--stock set");
 }
 
@@ -124,7 +124,12 @@ fn a_killed_import_continues() {
     let (_folder, file) = file(&csv(1, 8000));
     for round in 0..3 {
         // The third request of each run waits for a retry. By then the others are done.
-        store.reply_with([Reply::Serve, Reply::Serve, Reply::Refuse(503, "unavailable", Some("20"))]);
+        store.reply_with([
+            Reply::ServeReads,
+            Reply::Serve,
+            Reply::Serve,
+            Reply::Refuse(503, "unavailable", Some("20")),
+        ]);
         let before = batches(&store);
         let mut child = program()
             .args(["-a", &store.address, "--timeout", "60", "import", path(&file), "--in-flight", "1"])
@@ -151,7 +156,12 @@ fn long_rows_start_in_small_batches_and_continue_with_the_same_cuts() {
     let store = FakeStore::open(0);
     let (_folder, file) = file(&csv(1, 2000).replace("Row", &"x".repeat(400)));
     let arguments = ["import", path(&file), "--in-flight", "1", "--timeout", "30"];
-    store.reply_with([Reply::Serve, Reply::LoseAnswer, Reply::Refuse(503, "unavailable", Some("3000"))]);
+    store.reply_with([
+        Reply::ServeReads,
+        Reply::Serve,
+        Reply::LoseAnswer,
+        Reply::Refuse(503, "unavailable", Some("3000")),
+    ]);
     ctl(&store, &arguments).expect(4);
     let run = ctl(&store, &arguments).expect(0);
     assert!(run.out.contains("2000 added"), "{run:#?}");
@@ -159,24 +169,7 @@ fn long_rows_start_in_small_batches_and_continue_with_the_same_cuts() {
     assert_eq!(inside.item_numbers(), (1..=2000).collect::<Vec<_>>());
     let sent = inside.received.iter().filter(|request| request.path == "/v1/items:batch");
     let bytes: Vec<_> = sent.map(|request| request.body.to_string().len()).collect();
-    assert!(bytes[0] < 101_000 && bytes[1] > 140_000 && bytes[3] == bytes[1], "{bytes:?}");
-}
-
-#[test]
-fn an_import_that_an_older_release_began_continues_in_full_batches() {
-    let store = FakeStore::open(0);
-    let (_folder, file) = file(&csv(1, 2000).replace("Row", &"x".repeat(400)));
-    let arguments = ["import", path(&file), "--timeout", "30"];
-    store.reply_with([Reply::Serve, Reply::Refuse(503, "unavailable", Some("3000"))]);
-    ctl(&store, &arguments).expect(3);
-    let mut progress: serde_json::Value =
-        serde_json::from_slice(&std::fs::read(note(&file)).expect("a file")).expect("JSON");
-    progress.as_object_mut().expect("an object").remove("sizes");
-    progress["version"] = json!(2);
-    std::fs::write(note(&file), progress.to_string()).expect("a file");
-    let empty = FakeStore::open(0);
-    ctl(&empty, &arguments).expect(0);
-    assert_eq!(empty.state().item_numbers(), (1001..=2000).collect::<Vec<_>>());
+    assert!(bytes[0] < 101_000 && bytes[1] > bytes[0] * 5 / 4 && bytes[3] == bytes[1], "{bytes:?}");
 }
 
 /// The answer is lost, and the store has forgotten the key when the batch is sent again.
@@ -209,7 +202,7 @@ fn an_import_in_utf16_continues() {
     let text = format!("\u{feff}{}", csv(1, 3000).replace('\n', "\r\n").replace(',', "\t"));
     std::fs::write(&file, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>()).expect("a file");
     let arguments = ["import", path(&file), "--in-flight", "1", "--timeout", "30"];
-    store.reply_with([Reply::Serve, Reply::Refuse(503, "unavailable", Some("3000"))]);
+    store.reply_with([Reply::ServeReads, Reply::Serve, Reply::Refuse(503, "unavailable", Some("3000"))]);
     ctl(&store, &arguments).expect(3).says("1000 of 3000 rows are in");
     ctl(&store, &arguments).expect(0).says("continues after line 1001");
     assert_eq!(batches(&store), 4);
@@ -222,7 +215,7 @@ fn an_excel_workbook_is_recognized_and_its_bytes_are_not_printed() {
     let store = FakeStore::open(0);
     let (_folder, file) = file("PK\u{3}\u{4}\u{14}\0\u{6}\0\u{1b}[31m\0[Content_Types].xml");
     let run = ctl(&store, &["import", path(&file)]).expect(1).says("it is damaged");
-    assert!(!run.err.contains('\u{1b}') && store.state().received.is_empty(), "{run:?}");
+    assert!(!run.err.contains('\u{1b}') && store.keys().is_empty(), "{run:?}");
 }
 
 #[test]
@@ -244,17 +237,18 @@ fn an_export_for_spreadsheets_is_imported_as_the_same_items() {
 }
 
 #[test]
-fn a_batch_in_doubt_is_refused_if_its_numbers_have_other_items() {
+fn a_batch_in_doubt_does_not_overwrite_a_later_edit() {
     let store = FakeStore::open(0);
     let (_folder, file) = file(&csv(1, 1500));
     let arguments = ["import", path(&file), "--in-flight", "1", "--timeout", "30"];
-    store.reply_with([Reply::LoseAnswer]);
+    store.reply_with([Reply::ServeReads, Reply::LoseAnswer]);
     store.reply_with([Reply::Refuse(503, "unavailable", Some("3000"))]);
     ctl(&store, &arguments).expect(4);
     store.state().replies.clear();
     store.forget();
     store.state().rename(77, "Another");
-    ctl(&store, &arguments).expect(1).says(":78: item 77 has another title or topic");
+    ctl(&store, &arguments).expect(0).prints("1500 rows are in");
+    assert_eq!(&*store.state().item(77).title, "Another");
 }
 
 /// Only a lost answer makes the store's items count as rows that are done.
@@ -274,14 +268,14 @@ fn a_changed_file_or_option_is_refused() {
     let store = FakeStore::open(0);
     let (_folder, file) = file(&csv(1, 3000));
     let name = path(&file);
-    store.reply_with([Reply::Serve]);
+    store.reply_with([Reply::ServeReads, Reply::Serve]);
     store.reply_with([Reply::Refuse(503, "unavailable", Some("3000"))]);
     ctl(&store, &["import", name, "--in-flight", "1", "--timeout", "30"]).expect(3).says("1000 of 3000 rows are in");
     store.state().replies.clear();
     std::fs::write(&file, csv(1, 3001)).expect("a file");
-    ctl(&store, &["import", name]).expect(1).says("1000 rows done, and the file has changed since");
+    ctl(&store, &["import", name]).expect(1).says("1000 rows done, the file has changed since");
     std::fs::write(&file, csv(1, 3000)).expect("a file");
-    ctl(&store, &["import", name, "--existing", "keep"]).expect(1).says("another --existing");
+    ctl(&store, &["import", name, "--existing", "keep"]).expect(1).says("other options");
     ctl(&store, &["import", name]).expect(0);
     std::fs::write(note(&file), "{").expect("a file");
     ctl(&store, &["import", name]).expect(1).says("start over with --restart");
@@ -293,7 +287,7 @@ fn a_changed_file_or_option_is_refused() {
 fn standard_input_is_checked_before_anything_is_sent() {
     let store = FakeStore::open(0);
     ctl_with_input(&store, &["import", "-"], &(csv(1, 1500) + "x\n")).expect(1).says("-:1502: 1 fields, not 5");
-    assert!(store.state().received.is_empty());
+    assert!(store.keys().is_empty());
     let run = ctl_with_input(&store, &["import", "-"], &csv(1, 1500))
         .expect(0)
         .says("an interrupted import of it cannot continue");

@@ -87,7 +87,7 @@ impl Run {
 fn program() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_catalogctl"));
     command.env_remove("CATALOG_STORE_ADDRESS").env_remove("CATALOG_STORE_CONFIG");
-    command.current_dir(std::env::temp_dir());
+    command.current_dir(std::env::temp_dir()).env("XDG_STATE_HOME", env!("CARGO_TARGET_TMPDIR"));
     command
 }
 

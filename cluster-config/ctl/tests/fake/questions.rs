@@ -48,31 +48,34 @@ fn a_command_has_a_placeholder_for_each_answer_that_the_file_does_not_support() 
 }
 
 #[test]
-fn a_terminal_asks_where_a_script_is_warned() {
+fn a_script_stops_where_a_terminal_asks() {
     let (store, folder) = (euro_store(), tempfile::tempdir().unwrap());
     let file = folder.path().join("items.csv");
     let import = format!("import {}", file.display());
+    let stops = |line: &str, words: &str| {
+        let writes = store.keys().len();
+        at_terminal(&store, line).expect(1).prints(words).prints("your answer");
+        at_terminal(&store, &format!("{line} --yes")).expect(1).prints(words).prints("CHOOSE");
+        run(&store, line).expect(1).says(words).says("CHOOSE");
+        assert_eq!(store.keys().len(), writes);
+    };
     fs::write(&file, "SKU,Name,Price,RRP,Stock\nA,Mug,4.10,9.99,3\nB,Pot,5,6,\n").unwrap();
-    at_terminal(&store, &import).expect(1).prints("a) if these items are sold out");
-    at_terminal(&store, &format!("{import} --blank-stock zero")).expect(1).prints("it may be what the shop pays");
-    assert!(store.state().item_numbers().is_empty());
-    run(&store, &import).expect(0).says("it may be what the shop pays").says("they never run out: 1");
+    stops(&import, "may be what the shop pays");
+    run(&store, &format!("{import} --column price=Price")).expect(0);
 
     // A plain export has no column for its age, so its price gives it away.
-    for options in ["", " --prices point"] {
+    for (options, price) in [("", 500), (" --prices point", 600)] {
         run(&store, &format!("export {}{options}", folder.path().join("export.csv").display())).expect(0);
-        ctl_with_input(&store, &["import", "-"], "SKU,Price\nA,5.00\n").expect(0);
+        run(&store, &format!("set-cost 1 {price}")).expect(0);
         let import = format!("import {} --existing update", folder.path().join("export.csv").display());
-        at_terminal(&store, &import).expect(1).prints("changed since the export").prints("--changed-items CHOOSE");
+        stops(&import, "changed since the export");
         run(&store, &format!("{import} --changed-items keep")).expect(0).says("left out");
-        assert_eq!(store.state().item(1).cost, 500);
-        run(&store, &import).expect(0).says("(--changed-items keep leaves them out): 1");
+        assert_eq!(store.state().item(1).cost, price);
+        run(&store, &format!("{import} --changed-items overwrite")).expect(0);
         assert_eq!(store.state().item(1).cost, 410);
     }
     fs::write(&file, "item_number,title,topic,cost,quantity\n1,Mug,Other,500,3\n").unwrap();
-    at_terminal(&store, &format!("{import} --existing update")).expect(1).prints("an earlier price back");
-    let streamed = run(&store, &format!("{import} --existing update")).expect(0).says("back to an earlier one");
-    streamed.says("price: \"cost\" in minor units, 500").says("stock: \"quantity\", 3 units in all");
+    stops(&format!("{import} --existing update"), "an earlier price back");
 }
 
 #[test]
@@ -95,16 +98,19 @@ fn all_skipped_rows_are_listed_in_a_file() {
 
     fs::write(&file, "SKU,Name,Price,Stock\nE,Oil,5.50,1\n").unwrap();
     run(&store, &format!("import {}", file.display())).expect(0).says("items.csv.skipped.csv was removed");
-    assert_eq!(fs::read_dir(&folder).unwrap().count(), 1);
-    fs::write(folder.path().join("items.csv.skipped.csv"), "my own notes").unwrap();
+    let list = folder.path().join("items.csv.skipped.csv");
+    assert!(!list.exists());
+    fs::write(&list, "my own notes").unwrap();
     run(&store, &format!("import {} --existing keep", file.display())).expect(0);
-    assert_eq!(fs::read_dir(&folder).unwrap().count(), 2);
+    assert!(list.exists());
 }
 
 #[test]
 fn an_edited_export_means_what_a_person_means() {
     let store = euro_store();
-    let import = |file: &str| ctl_with_input(&store, &["import", "-", "--existing", "update"], file).expect(0);
+    let import = |file: &str| {
+        ctl_with_input(&store, &["import", "-", "--existing", "update", "--changed-items", "overwrite"], file).expect(0)
+    };
     let first = "item_number,title,topic,cost,quantity\n1,Ring; gold,t,7875,5\n2,\"Pin, \"\"red\"\"\",t,150,1\n";
     import(first);
     for (prices, cells, edited, cost) in [

@@ -90,7 +90,7 @@ fn all_sheets_serve_for_kits_counts_locations_and_deliveries() {
         ("Bob's", "sku,name,price,stock,parts\nCAN,Can,2,12,\nJAR,Jar,ask,1,"),
     ];
     desk.put_sheets(&products);
-    desk.script(&import("--dry-run")).expect(0).says("add --sheets all");
+    desk.script(&import("--dry-run")).expect(1).says("--sheets all");
     desk.script(&import("--dry-run --sheets all")).expect(1).says("items[Bob's]:3: price is \"ask\"");
     let typed = ["sheets all", "bad-rows skip", "6=topic", "y"];
     desk.terminal(&import(""), &typed).expect(0).prints("a kit of 6 x CAN").prints("2 added");
@@ -99,9 +99,11 @@ fn all_sheets_serve_for_kits_counts_locations_and_deliveries() {
 
     run(&desk.store, "location add north").expect(0);
     desk.put_sheets(&[("main", "SKU,Stock\nCAN,5"), ("north", "SKU,Stock\nCAN,7")]);
-    desk.terminal(&import(""), &["sheets all", "3=location", "y"]).expect(0).prints("stock at north 0 -> 7");
+    desk.terminal(&import(""), &["sheets all", "3=location", "stock set", "y"])
+        .expect(0)
+        .prints("stock at north 0 -> 7");
     desk.put_sheets(&[("main", "SKU,Stock,Category\nCAN,5,Drinks")]);
-    desk.script(&import("--into main")).expect(0).says("\"Category\" is skipped, because a file without titles");
+    desk.script(&import("--into main --stock set")).expect(0).says("columns that were skipped: Category");
     desk.put_sheets(&[("Box 1", "SKU,Qty\nCAN,1"), ("Box 2", "SKU,Qty\nDrinks\nCAN,2")]);
     let typed = ["a", "headings Box 2!2", "y"];
     let delivery = desk.terminal(&import("--stock add --into north"), &typed).expect(0).prints("has added 3 units");
@@ -154,7 +156,7 @@ fn a_selection_names_the_sheets_of_its_errors_and_those_left_out() {
     for command in ["withdraw", "change --topic Sale"] {
         let command = format!("{} {command} --preview --file items", env!("CARGO_BIN_EXE_catalogctl"));
         desk.put_sheets(&[("One", "SKU,Stock,Location\nA,1,North"), ("Two", "SKU,Stock,Location\nB,1,South")]);
-        desk.script(&command).expect(0).says("add --sheets all");
+        desk.script(&command).expect(1).says("--sheets all");
         desk.script(&format!("{command} --sheets all")).expect(1).says("items[One]:1: several locations");
         desk.put_sheets(&[("One", "item_number,Stock\n1,1"), ("Two", "item_number,Stock\nx,1")]);
         desk.script(&format!("{command} --sheets all")).expect(1).says("items[Two]:2: item_number");
@@ -168,9 +170,12 @@ fn a_resumed_count_names_the_sheet_of_an_item_that_has_become_a_kit() {
     desk.script(&import("")).expect(0);
     desk.put_sheets(&[("One", &format!("SKU,Stock{}", rows("5"))), ("Two", "SKU,Stock\nSIX,3")]);
     desk.store.reply_with([Reply::ServeReads, Reply::LoseAnswer, Reply::Refuse(503, "unavailable", Some("3000"))]);
-    desk.script(&import("--sheets all --timeout 30")).expect(4);
+    desk.script(&import("--sheets all --stock set --timeout 30")).expect(4);
     run(&desk.store, "change sku:SIX --parts S1").expect(0);
-    desk.script(&import("--sheets all")).expect(0).says("(first in line 2 of the sheet \"Two\")");
+    desk.script(&import("--sheets all --stock set"))
+        .expect(1)
+        .says("items[Two]:2: this row was refused")
+        .says("1000 of 1001 rows are in");
 }
 
 #[test]
@@ -199,14 +204,15 @@ fn the_dialogue_follows_a_file_that_an_editor_saves() {
 }
 
 #[test]
-fn a_sale_during_the_dialogue_of_a_count_raises_its_question() {
+fn a_sale_during_the_dialogue_of_a_count_is_not_undone() {
     let desk = Desk::with("SKU,Name,Price,Stock\nA,Mug,2,9\n");
     desk.script(&import("")).expect(0);
     run(&desk.store, "shop --shipments yes").expect(0);
-    fs::write(desk.folder.path().join("items"), "Kod,Stock\nA,7\n").unwrap();
+    fs::write(desk.folder.path().join("items"), "Kod,Stock\nA,8\n").unwrap();
     let sell = |index| _ = (index == 1).then(|| run(&desk.store, "buy 1x2").expect(0));
-    let dialogue = desk.terminal_with(&import(""), &["1=sku", "y"], sell);
-    dialogue.expect(1).prints("2 sold and not shipped").prints("--column sku=Kod --count CHOOSE");
+    let dialogue = desk.terminal_with(&import("--stock set"), &["1=sku", "y"], sell);
+    dialogue.expect(1).prints("catalogctl set-stock: 1");
+    assert_eq!(desk.store.state().item(1).quantity, 7);
 }
 
 #[test]
@@ -217,7 +223,7 @@ fn a_restarted_import_continues_without_restarting_again() {
     run(&desk.store, "change 1 --price 2 --on-sale yes").expect(0);
     fs::write(desk.folder.path().join("items"), format!("Kod,Vara,Stock{}", rows(5))).unwrap();
     desk.store.reply_with([Reply::ServeReads, Reply::LoseAnswer, Reply::Refuse(503, "unavailable", Some("3000"))]);
-    let interrupted = desk.terminal(&import("--restart --timeout 30"), &["1=sku", "y"]).expect(4);
+    let interrupted = desk.terminal(&import("--restart --stock set --timeout 30"), &["1=sku", "y"]).expect(4);
     run(&desk.store, "buy 1x2").expect(0);
     desk.script(printed_command(&interrupted)).expect(0);
     assert_eq!([1, 1100].map(|number| desk.store.state().item(number).quantity), [3, 5]);

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
-/// A file of items: CSV, .xlsx, .xls, .ods or an XML product feed, of at most 32 MiB.
+/// A file of at most 32 MiB: items as CSV, .xlsx, .xls, .ods or an XML product feed, or an undo file.
 #[derive(Debug, ToSchema)]
 #[schema(value_type = String, format = Binary)]
 pub struct ItemFile(pub Vec<u8>);
@@ -57,6 +57,21 @@ pub struct ImportPreview {
     pub warnings: Vec<String>,
     /// Less important assumptions of the import, and the parts of the file that it skips.
     pub notes: Vec<String>,
+    /// The ways to decide otherwise than the `warnings` and `notes` say. None of them is needed.
+    #[serde(default)]
+    pub alternatives: Vec<PreviewChoice>,
+    /// Lines of text with the figures by which a person judges the import: the items that are added, the prices that
+    /// rise and fall, the units before and after, and what is renamed, put on sale or taken off sale.
+    #[serde(default)]
+    pub plan: Vec<String>,
+    /// Where the store stood before the import. An undo file begins with this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub position: Option<StorePosition>,
+    /// If the file is an undo file: the id of the import that it takes back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub undoes: Option<String>,
     /// The origins (scheme and host) of the image URLs in the file.
     pub image_origins: Vec<String>,
     /// The number of items that the import would add.
@@ -75,6 +90,15 @@ pub struct ImportPreview {
     pub unread_revisions: BTreeSet<Cursor>,
 }
 
+/// A moment in the history of a store.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct StorePosition {
+    /// A cursor of `/v1/items:changes`, which no other store accepts, and this one only until it is restored.
+    pub changes: String,
+    /// The cursor of the journal's newest entry.
+    pub journal: String,
+}
+
 /// A column of an item file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PreviewColumn {
@@ -88,10 +112,14 @@ pub struct PreviewColumn {
     /// The starts of up to three distinct values.
     #[serde(default)]
     pub examples: Vec<String>,
-    /// What the column is read as: fields, `option:NAME`, `attribute:NAME`, or `other` for a rule of the file's format.
+    /// What the column is read as: fields, `option:NAME`, `attribute:NAME`, `quantity:LOCATION`, or `other` for a rule
+    /// of the file's format.
     /// Empty if the column is skipped.
     #[serde(default)]
     pub meanings: Vec<String>,
+    /// With `sheets=all`: the sheets in which the column has values. Columns that share none can have one meaning.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sheets: Vec<String>,
 }
 
 /// Which sheets and rows of a file are read as items.
@@ -105,7 +133,8 @@ pub struct PreviewReading {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub header_row: Option<u64>,
-    /// The fields that the parameter `column` can name, besides `option:NAME`, `attribute:NAME` and `none`.
+    /// The fields that the parameter `column` can name, besides `option:NAME`, `attribute:NAME`, `quantity:LOCATION`
+    /// and `none`.
     pub fields: Vec<String>,
     /// The visible sheets, if the file is a workbook.
     pub sheets: Vec<PreviewSheet>,
@@ -139,7 +168,7 @@ pub struct PreviewLine {
     pub role: String,
     /// The starts of the first 12 cells.
     pub cells: Vec<String>,
-    /// Whether the row has no number, and has just one text or comes before the first row with a number.
+    /// Whether the row has just one cell, or comes before the first row with a number.
     pub may_be_heading: bool,
 }
 
@@ -159,6 +188,9 @@ pub struct PreviewError {
 /// A problem that must be resolved before a file can be imported.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PreviewQuestion {
+    /// The kind of problem, such as `purpose`, `column`, `encoding` or `bad-row`. Later versions may add kinds.
+    #[serde(default)]
+    pub code: String,
     /// The first 20 errors that this problem causes.
     pub errors: Vec<PreviewError>,
     /// The total number of errors that this problem causes.
@@ -185,12 +217,35 @@ pub struct PreviewChoice {
     pub parameter: String,
     /// The value to send for `parameter`.
     pub value: String,
+    /// Further parameters that belong to this choice.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub also: Vec<PreviewParameter>,
     /// Up to three values from the column that this choice refers to.
     #[serde(default)]
     pub examples: Vec<String>,
     /// Whether the file's contents suggest this choice. A choice that is not suggested must be made by a person.
     #[serde(default)]
     pub suggested: bool,
+}
+
+/// A query parameter of `/v1/items:preview`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PreviewParameter {
+    /// The parameter's name.
+    pub parameter: String,
+    /// The value to send.
+    pub value: String,
+}
+
+/// A value of an existing item that an import would change.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PreviewChange {
+    /// What changes, in words, such as `price` or `stock at north`.
+    pub field: String,
+    /// The present value, as text.
+    pub from: String,
+    /// The new value, as text.
+    pub to: String,
 }
 
 /// What importing one row of a file would do.
@@ -202,12 +257,15 @@ pub struct PreviewRow {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub sheet: Option<String>,
-    /// What the row would do: `add`, `update`, `count` or `receive`.
+    /// What the row would do: `add`, `update`, `count` or `receive`; in an undo also `adjust` or `withdraw`.
     pub action: String,
     /// The title of the row's item.
     pub title: String,
     /// A readable description of the values that the row would set.
     pub detail: String,
+    /// For an existing item: the same, value by value.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub changes: Vec<PreviewChange>,
 }
 
 /// An HTTP request to this API that performs part of an import.
@@ -230,4 +288,8 @@ pub struct PreviewRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub key: Option<String>,
+    /// In an undo: the `If-Match` header of a `DELETE`, which is sent without a body.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub if_match: Option<String>,
 }

@@ -215,11 +215,18 @@ parameters! {
     FileHeadingRows = Query("heading_rows", ArrayBuilder::new().items(string()));
     /// Leaves out each row that repeats an earlier row exactly.
     FileIdenticalRows = Query("identical_rows", one_of(&["once"]));
-    /// What to do with rows whose item exists. The default is `refuse`, and `update` for a file without titles.
-    ExistingItems = Query("existing", one_of(&["refuse", "keep", "update"]));
-    /// What to do with the stock of existing items. The default is `keep`, or `set` for a file without titles. `add`
-    /// treats the file as a delivery: its units are added to the stock, and nothing else changes.
-    ExistingStock = Query("stock", one_of(&["keep", "set", "add"]));
+    /// What the file is for. `keep` adds only its new products, `prices` changes only the prices of existing items, and
+    /// `update` does both and changes all other columns too. Without this or `stock`, a file that matches an existing
+    /// item raises a question.
+    ExistingItems = Query("existing", one_of(&["refuse", "keep", "prices", "update"]));
+    /// What the file's quantities do to the stock of existing items, which stays by default. `set` takes them as a
+    /// count. `add` takes them as a delivery, and changes nothing else. `add-again` does so although a recent delivery
+    /// had mostly the same rows.
+    ExistingStock = Query("stock", one_of(&["keep", "set", "add", "add-again"]));
+    /// Lets a count end the newest holds for which too few units remain.
+    FileEndHolds = Query("end_holds", flag());
+    /// Lets a count record the sold or held units that are missing as owed.
+    FileAcceptShortage = Query("accept_shortage", flag());
     /// With `stock=add`: a name for the delivery, such as the number of its delivery note. Each item is added only once
     /// per name, so importing the delivery again does not add its units twice.
     FileDelivery = Query("delivery", string());
@@ -233,19 +240,20 @@ parameters! {
     FilePriceWords = Query("price_words", one_of(&["ignore"]));
     /// Ignores extra words and signs in quantities, such as in `> 10`.
     FileStockWords = Query("stock_words", one_of(&["ignore"]));
-    /// If a row's price or stock is not a number, imports the row without that value.
-    FileBadValues = Query("bad_values", one_of(&["clear"]));
+    /// `clear` imports a row without a price or stock that is not a number. `shorten` cuts titles to their first line.
+    /// `highest` gives an item the highest of its prices at several locations.
+    FileBadValues = Query("bad_values", ArrayBuilder::new().items(one_of(&["clear", "shorten", "highest"])));
     /// Reads cells beyond the end of the header as columns without headings.
     FileExtraCells = Query("extra_cells", one_of(&["columns"]));
     /// Imports rows as separate items even if they repeat a title or a SKU, or have no SKU.
     FileSeparateRows = Query("separate_rows", one_of(&["yes"]));
-    /// What a price of 0 means. The default is `free`, with a warning.
+    /// What a price of 0 means. By default such an item is not on sale, except in the store's own format.
     FileZeroPrice = Query("zero_price", one_of(&["free", "missing"]));
-    /// How to import a new item whose stock cell is empty. The default is `untracked`, with a warning.
+    /// How to import a new item for which the file has no quantity. The default is `zero`, with a warning.
     FileBlankStock = Query("blank_stock", one_of(&["zero", "untracked"]));
-    /// What to do with items that have changed since the export. The default is `overwrite`, with a warning.
+    /// What to do with items that have changed since the export, or share only their id with their row.
     FileChangedItems = Query("changed_items", one_of(&["keep", "overwrite"]));
-    /// Set this if a person can answer questions. Ambiguities are then returned as `questions` instead of `warnings`.
+    /// Has no effect: ambiguities are always returned as `questions`.
     FileAsk = Query("ask", flag());
     /// Who reads the file. By default, text that a spreadsheet would run as a formula is escaped. `spreadsheets` also
     /// escapes codes that look like numbers or dates. `programs` returns the raw file.

@@ -21,14 +21,14 @@ pub(super) fn routes() -> Vec<Route> {
 ///
 /// This request changes nothing. To import the file, send the `requests` of the response in order, each with an
 /// `Idempotency-Key`. The file is read in the same way as by `catalogctl import`, and the parameters match that
-/// command's options.
+/// command's options. For an undo file, the `requests` take back the import that it records.
 #[utoipa::path(
     post, path = "/v1/items:preview", operation_id = "previewImport", tag = "items",
     params(FileColumn, FileEncoding, FileDecimal, FileLocation, FileLocations, FileInto, FileCount, FileSheet,
         FileHeaders, FileFractions, FileBadRows, ExistingItems, ExistingStock, FileDelivery, FileArrived, FileRoundPrices,
         FileUnknownStatus, FileBlankStock, FileChangedItems, FileAsk, FilePriceWords, FileStockWords, FileBadValues,
         FileExtraCells, FileSeparateRows, FileZeroPrice, FileSheets, FileHeaderRow, FileHeadingRows,
-        FileIdenticalRows),
+        FileIdenticalRows, FileEndHolds, FileAcceptShortage),
     request_body(content = ItemFile, content_type = "application/octet-stream"),
     responses(
         (status = 200, description = "The preview. A file with `errors` has no `requests`.", body = ImportPreview),

@@ -46,7 +46,7 @@ fn the_right_encoding_is_offered_with_its_text_and_then_counts() {
     ] {
         let csv = encoding(label).encode(&format!("Name,Price\n{},2\n{},2\n", titles[0], titles[1])).0.into_owned();
         for file in [csv, xls(&priced(&titles, &Cell::Number(2.0)), Some(encoding(label)))] {
-            let question = &read(&file, "ask=true").questions[0];
+            let question = &read(&file, "").questions[0];
             let offer = question.choices.iter().find(|choice| choice.value == label).unwrap();
             assert!(titles[0].starts_with(&offer.examples[0]), "{question:?}");
             assert!(question.choices.iter().all(|choice| !choice.suggested), "{question:?}");
@@ -76,7 +76,7 @@ fn the_question_about_an_encoding_names_and_shows_the_first_line_that_is_not_utf
         let file = encoding("windows-1252").encode(text).0;
         let script = read(&*file, "");
         assert_eq!((script.rows.len(), script.errors[0].line), (0, 3), "{text}");
-        let offer = &read(&*file, "ask=true").questions[0].choices[0];
+        let offer = &read(&*file, "").questions[0].choices[0];
         assert!(offer.value == "windows-1252" && offer.examples == ["Crème"] && !offer.suggested, "{offer:?}");
         assert_eq!(read(&*file, "encoding=windows-1252").rows[1].title, "Crème");
     }
@@ -85,7 +85,7 @@ fn the_question_about_an_encoding_names_and_shows_the_first_line_that_is_not_utf
 #[test]
 fn utf16_without_a_byte_order_mark_needs_its_name() {
     let file = Vec::from_iter("Name,Price\nCrème,2\n".encode_utf16().flat_map(u16::to_le_bytes));
-    assert!(read(&*file, "").errors[0].detail.contains("add --encoding utf-16le"));
+    assert!(asked(&read(&*file, ""))[0].starts_with("encoding=utf-16le"));
     assert_eq!(read(&*file, "encoding=utf-16le").rows[0].title, "Crème");
 }
 
@@ -96,7 +96,10 @@ fn a_formula_needs_its_result_and_may_give_zero() {
         let refusal = read(container.write(&table, 1), "");
         assert!(refusal.errors[0].detail.contains("B2 (Price) has a formula"), "{container:?}: {refusal:?}");
         (table[1][1], table[2][1]) = (Cell::Formula(Some(0.0)), Cell::Formula(Some(2.0)));
-        assert_eq!(rows(&read(container.write(&table, 1), "")), ["Mug: €0.00, not tracked", "Pot: €2.00, not tracked"]);
+        assert_eq!(
+            rows(&read(container.write(&table, 1), "")),
+            ["Mug: €0.00, 0 in stock, not on sale", "Pot: €2.00, 0 in stock"]
+        );
     }
 }
 
@@ -114,16 +117,18 @@ fn a_binary_file_is_offered_no_encoding() {
 }
 
 #[test]
-fn a_price_of_zero_is_a_question_only_for_a_person() {
+fn a_price_of_zero_is_free_only_on_request() {
     let file = "Name,Price,Stock\nValve,0,7\n";
-    assert_eq!(asked(&read(file, "ask=true")), ["zero_price=missing"]);
-    for query in ["", "ask=true&zero_price=free"] {
-        assert_eq!(rows(&read(file, query)), ["Valve: €0.00, 7 in stock"]);
+    for query in ["", "zero_price=missing"] {
+        assert_eq!(rows(&read(file, query)), ["Valve: €0.00, 7 in stock, not on sale"]);
     }
-    assert_eq!(rows(&read(file, "zero_price=missing")), ["Valve: €0.00, 7 in stock, not on sale"]);
-    let in_minor_units = read(file.replace("Price", "Cents"), "column=cost=Cents&zero_price=missing");
+    assert_eq!(read(file, "").alternatives[0].value, "free");
+    for free in [read(file, "zero_price=free"), read("item_number,title,topic,cost,quantity\n1,Valve,t,0,7\n", "")] {
+        assert_eq!(rows(&free), ["Valve: €0.00, 7 in stock"]);
+    }
+    let in_minor_units = read(file.replace("Price", "Cents"), "column=cost=Cents");
     assert_eq!(rows(&in_minor_units), ["Valve: €0.00, 7 in stock, not on sale"]);
-    assert_eq!(asked(&read("Name,Price,Stock,Published\nValve,0,7,no\n", "ask=true")), [""; 0]);
+    assert_eq!(asked(&read("Name,Price,Stock,Published\nValve,0,7,no\n", "")), [""; 0]);
 }
 
 #[test]
@@ -132,7 +137,7 @@ fn only_words_that_all_prices_share_and_that_add_nothing_need_no_answer() {
     for words in ["incl. btw", "inkl. 19% MwSt.", "TTC", "(IVA incluido)", "each", "/ Stück"] {
         assert_eq!(
             rows(&read(file([words; 2]), "")),
-            ["Jug: €3.25, not tracked", "Pan: €1250.00, not tracked"],
+            ["Jug: €3.25, 0 in stock", "Pan: €1250.00, 0 in stock"],
             "{words}"
         );
     }
@@ -147,7 +152,7 @@ fn only_words_that_all_prices_share_and_that_add_nothing_need_no_answer() {
         ["incl. btw", ""],
     ] {
         assert_eq!(asked(&read(file(words), "")), ["price_words=ignore"], "{words:?}");
-        assert_eq!(rows(&read(file(words), "price_words=ignore"))[0], "Jug: €3.25, not tracked");
+        assert_eq!(rows(&read(file(words), "price_words=ignore"))[0], "Jug: €3.25, 0 in stock");
     }
     let refusal = read("Name;Price\nJug;3,25 USD each\n", "price_words=ignore");
     assert!(refusal.errors[0].detail.contains("another currency"), "{refusal:?}");
@@ -159,7 +164,7 @@ fn the_count_of_an_offer_is_no_price() {
         let file = format!("Name,Price\nJug,20 plus 19 % VAT\nPan,{offer}\n");
         assert_eq!(
             rows(&read(file, "price_words=ignore&bad_values=clear")),
-            ["Jug: €20.00, not tracked", "Pan: €0.00, not tracked, not on sale"],
+            ["Jug: €20.00, 0 in stock", "Pan: €0.00, 0 in stock, not on sale"],
             "{offer}"
         );
     }
@@ -185,7 +190,7 @@ fn an_upper_bound_is_no_stock_and_its_row_can_come_in_without_one() {
 
 #[test]
 fn a_former_price_a_tax_rate_and_a_column_without_any_yes_raise_no_question() {
-    assert_eq!(rows(&read("Name,Price,Satz\nJug,2,19% MwSt\n", "ask=true")), ["Jug: €2.00, not tracked"]);
+    assert_eq!(rows(&read("Name,Price,Satz\nJug,2,19% MwSt\n", "")), ["Jug: €2.00, 0 in stock"]);
     let file = "Nombre,Precio de venta,Comparar al precio,Cantidad real,Se alquila\nTambor,30.00,35.00,4,False\nArpa,90.00,,1,False\n";
-    assert_eq!(rows(&read(file, "ask=true")), ["Tambor: €30.00, 4 in stock", "Arpa: €90.00, 1 in stock"]);
+    assert_eq!(rows(&read(file, "")), ["Tambor: €30.00, 4 in stock", "Arpa: €90.00, 1 in stock"]);
 }

@@ -70,7 +70,8 @@ fn any_column_can_have_any_meaning_or_none() {
     for position in 1..=5 {
         let key = if position == 1 { 2 } else { 1 };
         for meaning in ["title", "sku", "price", "quantity", "topic", "barcode", "option:Length", "attribute:note"] {
-            let query = format!("header_row=1&column=title={key}&column=none={position}&column={meaning}={position}");
+            let title = if meaning == "title" { String::new() } else { format!("&column=title={key}") };
+            let query = format!("header_row=1{title}&column=none={position}&column={meaning}={position}");
             let query = format!("{query}&column=source_id={key}");
             assert_eq!(read(table.replace('|', ","), &query).columns[position - 1].meanings, [meaning], "{query}");
         }
@@ -81,7 +82,7 @@ fn any_column_can_have_any_meaning_or_none() {
         assert_eq!((&*column.key, &column.examples[..], column.meanings.len()), ("Left", &["7".to_owned()][..], 0));
         assert_eq!(asked(&read), ["column=quantity=Left"]);
     });
-    in_all_spellings(table, "column=none=3", |read| assert_eq!(rows(&read), ["Café: €2.50, not tracked"]));
+    in_all_spellings(table, "column=none=3", |read| assert_eq!(rows(&read), ["Café: €2.50, 0 in stock"]));
 }
 
 #[test]
@@ -98,11 +99,10 @@ fn a_category_is_not_taken_for_the_title() {
 }
 
 #[test]
-fn repeated_titles_under_the_more_usual_name_stop_no_script_but_row_numbers_do() {
+fn repeated_titles_under_the_more_usual_name_and_row_numbers_are_asked_about() {
     let editions = "SKU,Title,Name,Price\nA,Dune,Frank Herbert,9\nB,Dune,F. Herbert,9\n";
-    assert_eq!(items(&read(editions, ""), "title"), ["Dune", "Dune"]);
-    warns(&read(editions, ""), "\"Name\" or \"Title\" may be the title");
-    assert_eq!(asked(&read(editions, "ask=true")), ["column=title=Name"]);
+    assert_eq!(items(&read(editions, "column=title=Title"), "title"), ["Dune", "Dune"]);
+    assert_eq!(asked(&read(editions, "")), ["column=title=Name"]);
     in_all_spellings("Item|Artículo|Price\n1|Sierra fina|9\n2|Lima|3", "", |read| {
         assert_eq!(asked(&read)[0], "column=title=Artículo");
     });
@@ -118,8 +118,8 @@ fn a_sheet_with_fewer_or_other_headings_is_not_left_out_silently() {
         ("Lids", cells("Title|Price\nTin lid|1")),
         ("Notes", cells("Call|the farm\nOrder|lids")),
     ]);
-    warns(&read(&book, ""), "(1 in \"Jars\"): add --sheets all");
-    warns(&read(&book, ""), "left out (\"Lids\")");
+    assert!(read(&book, "").errors[0].detail.contains("(1 in \"Jars\")"));
+    warns(&read(&book, "sheets=all"), "\"Lids\"");
     assert_eq!(items(&read(&book, "sheets=all"), "title"), ["Plum", "Tall jar"]);
     assert!(read(&book, "sheet=Jam").warnings.iter().all(|warning| !warning.contains("sheet")));
 }
@@ -156,20 +156,20 @@ fn sheets() -> Vec<u8> {
 }
 
 #[test]
-fn similar_sheets_are_asked_about_or_warned_of_and_errors_name_their_sheet() {
-    assert_eq!(asked(&read(sheets(), "ask=true"))[0], "sheets=all");
+fn similar_sheets_are_asked_about_and_errors_name_their_sheet() {
+    assert_eq!(asked(&read(sheets(), ""))[0], "sheets=all");
     let script = read(sheets(), "");
-    warns(&script, "(3 in \"Jars\", \"Lids\"): add --sheets all");
+    assert!(script.errors[0].detail.contains("(3 in \"Jars\", \"Lids\")"));
     let listed = script.reading.unwrap().sheets.into_iter().map(|sheet| (sheet.rows, sheet.read, sheet.alike));
     assert_eq!(listed.collect::<Vec<_>>(), [(4, true, true), (1, false, false), (4, false, true), (2, false, true)]);
-    assert_eq!(rows(&read(sheets(), "ask=true&sheet=Jam")).len(), 2);
+    assert_eq!(rows(&read(sheets(), "sheet=Jam")).len(), 2);
 
     let error = &read(sheets(), "sheets=all").errors[0];
     assert_eq!((error.sheet.as_deref(), error.line), (Some("Jars"), 4));
     let all = read(sheets(), "sheets=all&bad_rows=skip&column=topic=Sheet name");
     assert_eq!(
         rows(&all)[1..],
-        ["Fig: €3.00, 6 in stock", "Tall jar: €8.00, 2 in stock", "Tin lid: €1.50, not tracked"]
+        ["Fig: €3.00, 6 in stock", "Tall jar: €8.00, 2 in stock", "Tin lid: €1.50, 0 in stock"]
     );
     assert_eq!(items(&all, "topic"), ["Jam", "Jam", "Jars", "Lids"]);
     assert_eq!((&all.requests[0].lines, &all.requests[0].sheets), (&vec![2, 3, 3, 2], &items(&all, "topic")));
@@ -190,13 +190,13 @@ fn a_line_number_marks_no_item_of_another_sheet() {
     assert_eq!(items(&read(&book, "sheets=all&heading_rows=2"), "title"), ["Mug", "Pot", "Pans", "Wok"]);
     assert_eq!(items(&read(&book, "sheets=all&heading_rows=2&heading_rows=B!4"), "title"), ["Mug", "Pot", "Wok"]);
     assert!(read(&book, "heading_rows=B!4").errors[0].detail.contains("not read"));
-    warns(&read(&book, "heading_rows=2-3"), "although they have numbers");
+    warns(&read(&book, "sheet=A&heading_rows=2-3"), "although they have numbers");
 }
 
 #[test]
 fn stock_under_a_period_can_be_the_stock() {
     let table = "Summary|\nParticulars|1-May-2026 to 31-May-2026\n|Closing\n|Quantity\nRed wool|20\nGrey wool|7.5\nGrand Total|27.5";
-    let answers = "ask=true&header_row=2&column=title=1&column=quantity=2";
+    let answers = "header_row=2&column=title=1&column=quantity=2";
     in_all_spellings(table, answers, |read| assert_eq!(asked(&read), ["heading_rows=3,4", "fractions=down"]));
     in_all_spellings(table, &format!("{answers}&heading_rows=3-4&fractions=down"), |read| {
         assert_eq!(
@@ -220,7 +220,7 @@ fn a_kit_in_another_notation_is_refused_and_a_skipped_field_is_warned_of() {
     warns(&read(&puzzle, ""), "\"parts\" is skipped");
     assert!(read(&puzzle, "column=parts=").warnings.iter().all(|warning| !warning.contains("parts")));
     warns(&read("Title,Name,Price\nMug,Becher,2\n", ""), "\"Name\" is skipped");
-    warns(&read("Name,Price,Cost\nMug,2,1\n", ""), "as what the shop pays: add --column none=Cost");
+    warns(&read("Name,Price,Cost\nMug,2,1\n", ""), "as what the shop pays");
     warns(
         &read("item_number,title,topic,cost,quantity,sale_price\n1,Mug,t,200,1,1\n", ""),
         "\"sale_price\" is skipped",
@@ -246,18 +246,16 @@ fn a_column_whose_values_repeat_is_not_guessed_to_be_the_sku() {
 #[test]
 fn one_answer_says_that_rows_are_headings() {
     let table = "SKU|Name|Stock|Price\n||units|retail\nTöpfe|||\nA|Wok|3|5\nB|Pan|4|6\nGarden|||\nC|Hoe|1|2";
-    for query in ["", "ask=true"] {
-        in_all_spellings(table, query, |read| assert_eq!(asked(&read), ["heading_rows=2,groups"]));
-    }
-    in_all_spellings(table, "ask=true&heading_rows=2,groups&column=topic=Group heading", |read| {
+    in_all_spellings(table, "", |read| assert_eq!(asked(&read), ["heading_rows=2,groups"]));
+    in_all_spellings(table, "heading_rows=2,groups&column=topic=Group heading", |read| {
         assert_eq!(rows(&read)[2], "Hoe: €2.00, 1 in stock, SKU \"C\"");
         assert_eq!(items(&read, "topic"), ["Töpfe", "Töpfe", "Garden"]);
         let roles: Vec<_> = read.reading.unwrap().rows.into_iter().map(|row| row.role).collect();
         assert_eq!(roles, ["header", "heading", "heading", "item", "item", "heading", "item"]);
     });
     let groups = "Name,Price\nKitchen,\nWok,3\nGarden,\nHoe,1\n";
-    warns(&read(groups, ""), "add --heading-rows groups");
-    assert_eq!(read(groups, "ask=true&heading_rows=none").added, 4);
+    assert_eq!(asked(&read(groups, "")), ["heading_rows=groups"]);
+    assert_eq!(read(groups, "heading_rows=none").added, 4);
     let shifted = read(groups.replace("Wok,3", "Wok,3,50"), "heading_rows=groups&column=topic=Group heading");
     assert_eq!(shifted.errors[0].line, 3);
 }
@@ -283,7 +281,7 @@ fn all_rows_get_in_without_a_header_or_without_their_titles() {
 
     let table = "Maison|Huile|Format|Prix\nMoulin A|Olive|Bidon|10\n||Carton|55\nMoulin B|Noix|Bidon|8\n||Carton|55";
     let answers = "column=title=Huile&column=price=Prix&identical_rows=once";
-    in_all_spellings(table, answers, |read| assert!(read.errors[0].detail.contains("option:NAME"), "{read:?}"));
+    in_all_spellings(table, answers, |read| assert!(read.errors[0].detail.contains("the meaning option"), "{read:?}"));
     in_all_spellings(table, &format!("{answers}&column=option:Format=Format"), |read| {
         assert_eq!(items(&read, "title"), ["Olive - Bidon", "Olive - Carton", "Noix - Bidon", "Noix - Carton"]);
     });
@@ -294,7 +292,7 @@ fn a_recalculation_record_is_no_proof_of_results() {
     let table = |result| [vec![text("Name"), text("Price")], vec![text("Mug"), Cell::Formula(result)]];
     let refusal = read(xls_with_recalc_id(&table(None)), "");
     assert!(refusal.errors[0].detail.contains("B2 (Price) has a formula"), "{refusal:?}");
-    assert_eq!(rows(&read(xls_with_recalc_id(&table(Some(2.0))), "")), ["Mug: €2.00, not tracked"]);
+    assert_eq!(rows(&read(xls_with_recalc_id(&table(Some(2.0))), "")), ["Mug: €2.00, 0 in stock"]);
 }
 
 #[test]

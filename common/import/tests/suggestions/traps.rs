@@ -154,7 +154,7 @@ impl Table {
     fn import(&self) -> (ImportPreview, usize) {
         let file = self.file();
         let store = StoreFacts { currency: Some("EUR".into()), ..StoreFacts::default() };
-        let mut query = vec![("ask".to_owned(), "true".to_owned())];
+        let mut query = Vec::new();
         let title = self.columns.iter().find(|(field, ..)| *field == "title").unwrap().1;
         let first = preview(&file, &Choices::parse(&query).unwrap(), &store, std::iter::empty());
         query.extend(corrections(&first, &[format!("title={title}")]));

@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_model::v2::{Cursor, NewPart, Profile, ProfilePatch};
-
-use crate::{Access, ITEM_FIELDS};
+use catalog_model::v2::{Cursor, NewPart, ProfilePatch};
 
 /// The part of a row's stock that the exported store needs for units that it has sold but lacks (owed units).
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,12 +23,12 @@ pub struct Entry {
     /// The number of the line where the item's row starts.
     pub line: u64,
     pub item_number: Option<u64>,
-    pub(crate) title: Option<Arc<str>>,
-    pub(crate) topic: Option<Arc<str>>,
-    pub(crate) cost: Option<u64>,
-    pub(crate) on_hand: Option<u64>,
+    pub title: Option<Arc<str>>,
+    pub topic: Option<Arc<str>>,
+    pub cost: Option<u64>,
+    pub on_hand: Option<u64>,
     /// The share of `on_hand` at each location. Locations have their names from the file, until
-    /// [`Entries::place`](super::Entries::place) replaces those with the store's codes.
+    /// [`Entries::place_with`](super::Entries::place_with) replaces those with the store's codes.
     pub(crate) locations: Vec<(Arc<str>, Option<u64>)>,
     pub(crate) debt: Option<Debt>,
     /// Whether the stock was read from an export's column of [unsold units](crate::mapping::field::Field::Unsold).
@@ -41,7 +39,7 @@ pub struct Entry {
     /// The store's revision when the count sheet was made.
     pub(crate) revision: Option<Cursor>,
     pub(crate) in_stock: Option<bool>,
-    pub(crate) per_customer: Option<Option<u64>>,
+    pub per_customer: Option<Option<u64>>,
     pub(crate) profile: ProfilePatch,
     /// The parts of a kit, as the file names them. The plan copies them into `profile` if they differ from the stored
     /// parts.
@@ -54,8 +52,9 @@ pub struct Entry {
     pub(crate) has_derived_id: bool,
     /// Whether the product (variant group) was derived only from a title that the row shares with other rows.
     pub(crate) has_derived_product: bool,
-    /// Whether the file is a generic table with a stock column, but this row says nothing about its stock.
-    pub(crate) is_stock_blank: bool,
+    /// Whether a cell or the rules of the file's format say that the item never runs out, although no column is about
+    /// tracking.
+    pub(crate) is_unlimited: bool,
     /// The item's hash at the time of the export: see [`StoredItem::state`](crate::StoredItem::state).
     pub(crate) exported_state: Option<Box<str>>,
     /// The source id that the item would have been given by an earlier import of a file without ids.
@@ -75,13 +74,6 @@ impl Entry {
 
     pub fn barcode(&self) -> Option<&str> {
         self.profile.barcode.as_ref()?.as_deref()
-    }
-
-    /// Whether the file gives the item an opening time, or turns off a switch such as `on_sale`.
-    pub fn has_switch_off(&self) -> bool {
-        let profile = Profile::default().patched(&self.profile);
-        ITEM_FIELDS.iter().any(|field| matches!(field.access, Access::Switch { get, .. } if !get(&profile)))
-            || self.profile.opens_at_ms.is_some()
     }
 
     /// Whether the file lists parts for the item, which makes it a kit.

@@ -6,7 +6,7 @@ use catalog_model::{MAX_NUMBER, v2::Sells};
 
 use super::{Entry, Reader};
 use crate::{
-    Places, Sheet, Unreadable,
+    Code, Options, Places, Sheet, Unreadable,
     mapping::field::Field,
     messages::{bad_rows::RowError, escaping::shown},
     reading::table::Line,
@@ -54,7 +54,8 @@ impl Reader<'_> {
         // it is not silently lost.
         let held = self.units_in(line, mapping.cell(line, Field::Held))?.unwrap_or(0);
         if entry.on_hand.is_some_and(|total| !(total.saturating_sub(held)..=total).contains(&pooled)) {
-            return Err("the quantity disagrees with the columns of the locations: correct them, and skip it with --column quantity=".to_owned().into());
+            let why = "the quantity disagrees with the columns of the locations: correct them, and skip the quantity";
+            return Err(self.or_skip_column(why.to_owned().into(), Field::Quantity));
         }
         entry.on_hand = total(entry)?;
         Ok(())
@@ -76,7 +77,13 @@ pub(super) struct RowJoiner(HashMap<(&'static str, String), usize>);
 impl RowJoiner {
     /// Merges `row` into the entry with the same key. If there is no such entry yet, returns `row`, which the caller
     /// must push to `entries`.
-    pub fn join(&mut self, entries: &mut [Entry], row: Entry, places: &Places) -> Result<Option<Entry>, String> {
+    pub fn join(
+        &mut self,
+        entries: &mut [Entry],
+        row: Entry,
+        places: &Places,
+        options: &Options,
+    ) -> Result<Option<Entry>, RowError> {
         let Some(key) = row.key() else { return Ok(Some(row)) };
         let at = *self.0.entry(key.clone()).or_insert(entries.len());
         let Some(first) = entries.get_mut(at).filter(|first| first.key() == Some(key)) else { return Ok(Some(row)) };
@@ -85,16 +92,23 @@ impl RowJoiner {
         if let Some(name) = repeated.map(|(name, _)| shown(name)) {
             return Err(format!(
                 "this item has the location \"{name}\" twice, first on line {line} or after: keep one row"
-            ));
+            )
+            .into());
         }
-        if row.cost.is_some() && (row.cost != first.cost || row.profile.on_sale != first.profile.on_sale) {
-            return Err(format!(
-                "line {line} has another price or status for this item, but locations share them: make its rows agree"
-            ));
+        if row.cost.is_some() && row.profile.on_sale != first.profile.on_sale {
+            let why =
+                format!("line {line} has another status for this item, but locations share it: make its rows agree");
+            return Err(why.into());
+        }
+        if row.cost.is_some() && row.cost != first.cost && !options.takes_highest_price {
+            let why =
+                format!("line {line} has another price for this item, but locations share it: make its rows agree");
+            return Err(Code::PricesDiffer.with(why));
         }
         if row.parts != first.parts {
-            return Err(format!("line {line} has other parts for this item: write the same in all its rows"));
+            return Err(format!("line {line} has other parts for this item: write the same in all its rows").into());
         }
+        first.cost = first.cost.max(row.cost);
         first.locations.extend(row.locations);
         first.on_hand = total(first)?;
         Ok(None)

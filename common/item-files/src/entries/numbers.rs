@@ -5,7 +5,7 @@ use money::{Decimal, PriceError, split_price};
 
 use super::{Pricing, Variant};
 use crate::{
-    Faults, Remedy, Sheet,
+    Code, Faults, Remedy, Sheet,
     mapping::{field::Field, formats::Rule},
     messages::escaping::shown,
     reading::table::{Cell, Kind},
@@ -13,7 +13,7 @@ use crate::{
 
 pub(super) const PRICES: [Field; 3] = [Field::Price, Field::SalePrice, Field::LocalPrice];
 const AMOUNTS: [Field; 5] = [Field::Price, Field::SalePrice, Field::LocalPrice, Field::Surcharge, Field::Discount];
-pub(super) const QUANTITIES: [Field; 4] = [Field::Quantity, Field::NewQuantity, Field::OnHand, Field::Held];
+const QUANTITIES: [Field; 4] = [Field::Quantity, Field::NewQuantity, Field::OnHand, Field::Held];
 
 /// The decimal separators of a file's prices and quantities. `None` where the file does not reveal the separator.
 #[derive(Default)]
@@ -56,7 +56,14 @@ impl Separators {
         let is_known = sheet.mapping.follows(Rule::DecimalQuantities);
         let quantities = decide(sheet, cells(sheet, variants, quantities).chain(at_locations), |text| {
             let has_decimals = text.contains('.') == (likely == Decimal::Point);
-            if is_known && has_decimals { Ok(likely) } else { Err(likely) }
+            // Beside a price such as `1,249.00`, the same separator in `1,200` groups thousands too.
+            let groups_thousands = |(_, cell): (u64, &Cell)| cell.text().contains('.') && cell.text().contains(',');
+            let is_clear = if has_decimals {
+                is_known
+            } else {
+                prices.is_some() && cells(sheet, variants, &AMOUNTS).any(groups_thousands)
+            };
+            if is_clear { Ok(likely) } else { Err(likely) }
         })?;
         Ok(Self { prices, quantities })
     }
@@ -64,9 +71,9 @@ impl Separators {
 
 fn ask(line: u64, why: String, likely: Decimal) -> Faults {
     let mut remedies = [("point", "1,234.50"), ("comma", "1.234,50")]
-        .map(|(name, example)| Remedy::new("--decimal", name, format!("if numbers are written as in {example}")));
+        .map(|(name, example)| Remedy::new("decimal", name, format!("if numbers are written as in {example}")));
     remedies.rotate_left(usize::from(likely == Decimal::Comma));
-    Faults::question(line, why, remedies.into())
+    Faults::question(Code::Decimal, line, why, remedies.into())
 }
 
 /// Determines the decimal separator of `cells`, or fails with a question. For an ambiguous number such as `1.250`,
@@ -87,7 +94,7 @@ fn decide<'a>(
             |cell: &Cell| money::scaled(split_price(cell.text()).1, None, 0) == Err(PriceError::Ambiguous);
         let Some((line, cell)) = texts.find(|(_, cell)| is_ambiguous(cell)) else { return Ok(None) };
         let quoted = sheet.mapping.quote(cell);
-        let why = format!("{quoted}, which {}: add --decimal point or --decimal comma", PriceError::Ambiguous);
+        let why = format!("{quoted}, which {}", PriceError::Ambiguous);
         return in_doubt(cell.text()).map(Some).map_err(|likely| ask(line, why, likely));
     };
     let Some((_, line, cell)) = evidence.find(|(other, ..)| *other != decimal) else { return Ok(Some(decimal)) };
@@ -99,7 +106,7 @@ fn decide<'a>(
     let this = sheet.mapping.quote(cell);
     let first = shown(first.text());
     let first_line = sheet.mapping.places.line(first_line);
-    let advice = "use one decimal separator throughout; --decimal point or --decimal comma lists the rows to correct";
+    let advice = "use one decimal separator throughout; choosing one lists the rows to correct";
     Err(ask(line, format!("{this}, but line {first_line} has \"{first}\": {advice}"), decimal))
 }
 

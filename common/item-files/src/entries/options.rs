@@ -9,11 +9,12 @@ use super::{Reader, Variant};
 use crate::{
     entries::values,
     mapping::{OptionName, field::Field, formats::Rule},
+    messages::bad_rows::RowError,
     reading::table::Line,
 };
 
 impl Reader<'_> {
-    pub(super) fn options(&self, Variant { line, parent, .. }: Variant<'_>) -> Result<NamedTexts, String> {
+    pub(super) fn options(&self, Variant { line, parent, .. }: Variant<'_>) -> Result<NamedTexts, RowError> {
         let mapping = self.mapping;
         let names = mapping.text(parent, Field::OptionNames).split('|').chain(std::iter::repeat(""));
         let mut pairs: Vec<_> = names.zip(mapping.text(line, Field::OptionValues).split('|')).collect();
@@ -42,13 +43,12 @@ impl Reader<'_> {
         Ok(options)
     }
 
-    pub(super) fn object(&self, line: &Line, field: Field) -> Result<NamedTexts, String> {
+    pub(super) fn object(&self, line: &Line, field: Field) -> Result<NamedTexts, RowError> {
         let Some(cell) = self.mapping.cell(line, field) else { return Ok(Vec::new()) };
         let mut json = serde_json::Deserializer::from_str(cell.text());
         json.deserialize_map(InOrder).and_then(|texts| json.end().map(|()| texts)).map_err(|_| {
-            let cell = self.mapping.quote(cell);
-            let name = field.name().unwrap_or_default();
-            format!("{cell}: write it as in {{\"Size\":\"M\"}}, or skip the column with --column {name}=")
+            let why = format!("{}: write it as in {{\"Size\":\"M\"}}", self.mapping.quote(cell));
+            self.or_skip_column(why.into(), field)
         })
     }
 }

@@ -8,25 +8,25 @@ use super::{
 };
 use crate::{
     mapping::{Mapping, field::Field, formats::Rule},
-    messages::{
-        bad_rows::{Cause, RowError},
-        escaping::shown,
-    },
+    messages::{bad_rows::RowError, escaping::shown, faults::Code},
     reading::table::Line,
 };
 
-const ADVICE: &str = "give each row its own, or name a column that has one with --column source_id=COLUMN";
+const ADVICE: &str = "give each row its own, or give a column that has one the meaning source_id";
 const UNTITLED: &str =
-    "the row has no title: if it is another size or colour of the row above, add --column option:NAME=COLUMN";
+    "the row has no title: if it is another size or colour of the row above, give that column the meaning option";
 
 /// The number of the line that first used each key.
 #[derive(Default)]
-pub(super) struct Claims(HashMap<(&'static str, String), u64>);
+pub(super) struct Claims {
+    numbers: HashMap<u64, u64>,
+    texts: HashMap<(&'static str, String), u64>,
+}
 
 impl Claims {
     pub fn add(&mut self, entry: &Entry, mapping: &Mapping) -> Result<(), RowError> {
         let may_be_item = may_separate(mapping, entry) && entry.title.is_some();
-        let cause = if may_be_item { Cause::NoOwnKey } else { Cause::Other };
+        let cause = if may_be_item { Code::NoOwnKey } else { Code::BadRow };
         let missing = || {
             let is_untitled = mapping.is_title_key && mapping.format.is_generic() && !mapping.has_options();
             cause.with(if is_untitled {
@@ -35,17 +35,24 @@ impl Claims {
                 format!("the row has no key (item number, id or SKU): {ADVICE}")
             })
         };
-        let key = entry.key().ok_or_else(missing)?;
-        let beside_number = entry.item_number.and(entry.source_id()).map(|id| ("source_id", id.to_owned()));
-        for key in [key].into_iter().chain(beside_number) {
-            if let Some(first) = self.0.get(&key) {
-                let first = mapping.places.line(*first);
-                let title = if mapping.is_title_key { entry.title.as_deref() } else { None };
-                let (kind, value) = title.map_or((key.0, &*key.1), |title| ("title", title));
-                return Err(cause.with(format!("duplicate {kind} {}, first on line {first}: {ADVICE}", shown(value))));
-            }
-            self.0.insert(key, entry.line);
+        let repeated = |kind: &str, value: &str, first: u64| {
+            let title = if mapping.is_title_key { entry.title.as_deref() } else { None };
+            let (kind, value) = title.map_or((kind, value), |title| ("title", title));
+            let first = mapping.places.line(first);
+            Err(cause.with(format!("duplicate {kind} {}, first on line {first}: {ADVICE}", shown(value))))
+        };
+        let text_key = match entry.item_number {
+            Some(number) => match *self.numbers.entry(number).or_insert(entry.line) {
+                first if first != entry.line => return repeated("item", &number.to_string(), first),
+                _ => entry.source_id().map(|id| ("source_id", id.to_owned())),
+            },
+            None => Some(entry.key().ok_or_else(missing)?),
+        };
+        let Some(key) = text_key else { return Ok(()) };
+        if let Some(first) = self.texts.get(&key) {
+            return repeated(key.0, &key.1, *first);
         }
+        self.texts.insert(key, entry.line);
         Ok(())
     }
 }

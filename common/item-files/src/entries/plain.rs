@@ -1,11 +1,11 @@
 //! Reads the item fields whose cells are copied as they are, without special rules.
 
 use super::{Entry, Reader};
-use crate::{Access, mapping::field::Field, plain_fields, reading::table::Line};
+use crate::{Access, mapping::field::Field, messages::bad_rows::RowError, plain_fields, reading::table::Line};
 
 impl Reader<'_> {
     /// Reads the [`plain_fields`] of a row. An empty cell removes a text, but leaves a switch unchanged.
-    pub(super) fn read_plain_fields(&self, line: &Line, entry: &mut Entry) -> Result<(), String> {
+    pub(super) fn read_plain_fields(&self, line: &Line, entry: &mut Entry) -> Result<(), RowError> {
         // WooCommerce has no column for shipping. It gives the type `virtual` to products that need none.
         if self.mapping.text(line, Field::Type).split(',').any(|name| name.trim() == "virtual") {
             entry.profile.requires_shipping = Some(false);

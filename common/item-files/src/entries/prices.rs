@@ -8,7 +8,7 @@ use super::{
     numbers::{PRICES, cells, separator},
 };
 use crate::{
-    Faults, Sheet, Unreadable, ZeroPrice,
+    Faults, Notes, Sheet, ZeroPrice,
     entries::{
         amount_words::{are_final, divisions},
         values,
@@ -18,10 +18,7 @@ use crate::{
         field::Field,
         formats::{Locations, Rule},
     },
-    messages::{
-        bad_rows::{Cause, RowError},
-        escaping::shown,
-    },
+    messages::{bad_rows::RowError, escaping::shown, faults::Code},
     reading::{
         header::plain,
         table::{Cell, Line},
@@ -29,29 +26,37 @@ use crate::{
 };
 
 /// The largest number of decimals that any currency has.
-pub(super) const MAX_DECIMALS: u8 = 4;
+pub(crate) const MAX_DECIMALS: u8 = 4;
 /// 100 percent, scaled by [`MAX_DECIMALS`] decimal places.
 const WHOLE: i128 = 1_000_000;
 
-/// Fails if the file has prices and the store has no currency, or if the file names another currency anywhere. Returns
-/// a warning if the file names the currency of its `cost` column and the store has no currency.
+/// Fails if the file has prices and the store has no currency, or if the file names another currency anywhere. Warns
+/// if the file names the currency of its `cost` column and the store has no currency.
 pub(super) fn check_currency(
     sheet: &Sheet,
     variants: &[Variant<'_>],
     pricing: Pricing,
-) -> Result<Option<String>, Faults> {
+    notes: &mut Notes,
+) -> Result<(), Faults> {
     let code = |sign| Currency::from_code(sign).map(Currency::code);
-    let needs =
-        |code: Option<_>, line, why| Faults { needed_currency: code.or(Some("")), ..Unreadable { line, why }.into() };
-    let Pricing::Store(currency) = pricing else { return Ok(None) };
+    let needs = |needed_currency, line, why| Faults {
+        needed_currency,
+        ..Faults::question(Code::Currency, line, why, Vec::new())
+    };
+    let Pricing::Store(currency) = pricing else { return Ok(()) };
     let mut named = cells(sheet, variants, &[Field::Currency]).map(|(line, cell)| (line, cell.text()));
     let Some((first, _)) = cells(sheet, variants, &PRICES).next() else {
-        if !sheet.mapping.has(Field::Cost) {
-            return Ok(None);
-        }
-        return named.try_fold(None, |_, (line, sign)| {
-            values::check_cost_currency(sign, currency).map_err(|why| needs(code(sign), line, why))
-        });
+        let is_other = |(_, sign): &(u64, &str)| currency.is_none_or(|currency| !currency.has_sign(sign));
+        let Some((line, sign)) = named.find(is_other).filter(|_| sheet.mapping.has(Field::Cost)) else { return Ok(()) };
+        let name = code(sign).map_or_else(|| shown(sign), Into::into);
+        let Some(currency) = currency else {
+            notes.caution(format!("the costs are in {name}, and the store has no currency: set it"));
+            return Ok(());
+        };
+        let why = format!(
+            "the file has costs in {name}, and the store sells in {currency}: convert them and change the column currency, or change the store's"
+        );
+        return Err(needs(code(sign), line, why));
     };
     let names = PRICES.iter().filter_map(|field| Some(&sheet.mapping.names[*sheet.mapping.fields.get(field)?]));
     // In a heading such as `Price [Tea Cup]`, the brackets name a location. `Cup` must not be read as the Cuban peso.
@@ -64,18 +69,15 @@ pub(super) fn check_currency(
     let mut signs = names.map(|sign| (sheet.header.0, sign)).chain(named).chain(in_prices);
     let Some(currency) = currency else {
         let found = signs.find_map(|(_, sign)| code(sign));
-        let code = found.unwrap_or("CODE, such as USD or EUR");
-        let why = format!("the file has prices, and the store has no currency yet: run catalogctl currency {code}");
+        let why = "the file has prices, and the store has no currency yet".to_owned();
         return Err(needs(found, first, why));
     };
-    let Some((line, sign)) = signs.find(|(_, sign)| !currency.has_sign(sign)) else { return Ok(None) };
-    let found = code(sign);
-    let code = found.unwrap_or("CODE");
-    let sign = shown(sign);
+    let Some((line, sign)) = signs.find(|(_, sign)| !currency.has_sign(sign)) else { return Ok(()) };
     let why = format!(
-        "the file has prices in {sign}, and the store sells in {currency}: convert them, or run catalogctl currency {code}"
+        "the file has prices in {}, and the store sells in {currency}: convert them, or change the store's currency",
+        shown(sign)
     );
-    Err(needs(found, line, why))
+    Err(needs(code(sign), line, why))
 }
 
 impl Reader<'_> {
@@ -85,7 +87,7 @@ impl Reader<'_> {
         let line = variant.line;
         let is_zero_missing = self.options.zero_price == Some(ZeroPrice::Missing);
         if mapping.cell(line, Field::Cost).is_some() || mapping.has(Field::Cost) && mapping.follows(Rule::Exact) {
-            let cost = values::number("cost", mapping.text(line, Field::Cost).as_bytes(), 0)?;
+            let cost = values::number("cost", mapping.text(line, Field::Cost), 0)?;
             return Ok((cost > 0 || !is_zero_missing).then_some(cost));
         }
         if mapping.text(variant.parent, Field::Type).eq_ignore_ascii_case("auction") {
@@ -120,13 +122,7 @@ impl Reader<'_> {
         if std::mem::take(&mut self.has_dropped_words) {
             self.notes.warn("prices with words after the amount, taken as that amount", line.number);
         }
-        if cost == Some(0) && is_zero_missing {
-            return Ok(None);
-        }
-        if cost == Some(0) {
-            self.notes.warn("rows with a price of 0, which are free", line.number);
-        }
-        Ok(cost)
+        Ok(cost.filter(|cost| *cost > 0 || !is_zero_missing))
     }
 
     fn sale_or_regular(&mut self, sale: u64, regular: Option<u64>, line: &Line) -> Option<u64> {
@@ -198,11 +194,11 @@ impl Reader<'_> {
         }
         amount.map_err(|error| match (self.mapping.quote(cell), error) {
             (cell, PriceError::TooPrecise(_)) => {
-                Cause::TooPrecise.with(format!("{cell}, which has more decimals than the currency"))
+                Code::TooPrecise.with(format!("{cell}, which has more decimals than the currency"))
             }
             (cell, PriceError::Malformed) => {
                 let example = if decimal == Some(Decimal::Comma) { "12,50" } else { "12.50" };
-                Cause::NoPrice.with(format!("{cell}, which is not an amount such as {example}"))
+                Code::NoPrice.with(format!("{cell}, which is not an amount such as {example}"))
             }
             (cell, error) => format!("{cell}, which {error}").into(),
         })
@@ -214,7 +210,7 @@ impl Reader<'_> {
         let is_clear = self.end_of_prices.ends_with(&words.to_ascii_lowercase()) && are_final(words);
         if !is_clear && !self.options.ignores_price_words {
             let why = format!("{}, so a buyer may have to pay another amount", self.mapping.quote(cell));
-            return Err(Cause::PriceWords.with(why));
+            return Err(Code::PriceWords.with(why));
         }
         self.has_dropped_words = true;
         Ok(())

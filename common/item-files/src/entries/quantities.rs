@@ -3,14 +3,11 @@
 use catalog_model::MAX_NUMBER;
 use money::PriceError;
 
-use super::{
-    Reader,
-    numbers::{QUANTITIES, separator},
-};
+use super::{Reader, numbers::separator};
 use crate::{
-    entries::{amount_words::quantity_among_words, flags::has_quantity},
+    entries::{amount_words::quantity_among_words, flags::has_quantity, values},
     mapping::{field::Field, formats::Rule},
-    messages::bad_rows::{Cause, RowError},
+    messages::{bad_rows::RowError, faults::Code},
     reading::table::{Cell, Line},
 };
 
@@ -18,11 +15,7 @@ impl Reader<'_> {
     pub(super) fn on_hand(&mut self, line: &Line) -> Result<Option<u64>, RowError> {
         let mapping = self.mapping;
         if mapping.follows(Rule::Exact) && mapping.has_any(&[Field::Quantity, Field::OnHand]) {
-            let cell =
-                |name: &str| QUANTITIES.into_iter().find(|field| field.name() == Some(name) && mapping.has(*field));
-            return Ok(Some(crate::reading::rows::on_hand(|column| {
-                Some(mapping.text(line, cell(column.name())?).as_bytes())
-            })?));
+            return self.exact_on_hand(line).map(Some);
         }
         if has_quantity(mapping.text(line, Field::NewOnHand)) {
             self.notes.warn("values of On hand (new), not used because the count is Available", line.number);
@@ -34,19 +27,34 @@ impl Reader<'_> {
         let on_hand = self.units(line, Field::OnHand)?;
         for field in [Field::NewQuantity, Field::Quantity] {
             let Some(units) = self.units(line, field)? else { continue };
-            return match (units + self.units(line, Field::Held)?.unwrap_or(0), on_hand) {
-                (sum, _) if sum > MAX_NUMBER => {
-                    Err("quantity plus held is more than 2^53: lower them".to_owned().into())
-                }
-                (sum, Some(on_hand)) if sum != on_hand => Err(format!(
-                    "{on_hand} are on hand, but the quantity is {sum}: skip the wrong one with --column on_hand= or \
-                     --column quantity="
-                )
-                .into()),
-                (sum, _) => Ok(Some(sum)),
-            };
+            let sum = units + self.units(line, Field::Held)?.unwrap_or(0);
+            return self.agreed(sum, on_hand).map(Some);
         }
         Ok(on_hand)
+    }
+
+    /// The units on hand in the store's own format, whose numbers are parsed strictly.
+    fn exact_on_hand(&self, line: &Line) -> Result<u64, RowError> {
+        let mapping = self.mapping;
+        let number = |name, field| values::number(name, mapping.text(line, field), 0);
+        if !mapping.has(Field::Quantity) {
+            return Ok(number("on_hand", Field::OnHand)?);
+        }
+        let optional = |name, field| mapping.cell(line, field).map(|_| number(name, field)).transpose();
+        let sum = number("quantity", Field::Quantity)? + optional("held", Field::Held)?.unwrap_or(0);
+        self.agreed(sum, optional("on_hand", Field::OnHand)?)
+    }
+
+    /// Returns the `sum` of a row's quantity and held units, unless the row has other units `on_hand`.
+    fn agreed(&self, sum: u64, on_hand: Option<u64>) -> Result<u64, RowError> {
+        match on_hand {
+            _ if sum > MAX_NUMBER => Err("quantity plus held is more than 2^53: lower them".to_owned().into()),
+            Some(on_hand) if sum != on_hand => {
+                let why = format!("on_hand is {on_hand}, but quantity plus held is {sum}: skip the wrong column");
+                Err(self.or_skip_column(self.or_skip_column(why.into(), Field::OnHand), Field::Quantity))
+            }
+            _ => Ok(sum),
+        }
     }
 
     fn units(&mut self, line: &Line, field: Field) -> Result<Option<u64>, RowError> {
@@ -58,7 +66,7 @@ impl Reader<'_> {
         let text = cell.text().trim_start_matches('\'');
         let number = quantity_among_words(text);
         if number.is_some() && !self.options.ignores_stock_words {
-            return Err(Cause::StockWords.with(format!("{}, not a plain number of units", self.mapping.quote(cell))));
+            return Err(Code::StockWords.with(format!("{}, not a plain number of units", self.mapping.quote(cell))));
         } else if number.is_some() {
             self.notes.warn("quantities with words or signs, taken as their number", line.number);
         }
@@ -86,11 +94,11 @@ impl Reader<'_> {
             Err(error) => {
                 let why = format!("{}, not a whole number of units", self.mapping.quote(cell));
                 Err(match error {
-                    PriceError::TooPrecise(_) => Cause::Fraction.with(format!("{why}, but a fraction")),
+                    PriceError::TooPrecise(_) => Code::Fraction.with(format!("{why}, but a fraction")),
                     // `--bad-values clear` is not offered here: without this quantity, a delivery or a sum over
                     // locations would be wrong.
                     _ if self.mapping.is_delivery || self.mapping.all_locations.is_some() => why.into(),
-                    _ => Cause::NoQuantity.with(why),
+                    _ => Code::NoQuantity.with(why),
                 })
             }
         }

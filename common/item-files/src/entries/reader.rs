@@ -2,27 +2,22 @@
 
 use std::collections::{HashMap, HashSet};
 
-use catalog_model::v2::{Cursor, MAX_OPTION_BYTES, NewPart, Profile};
+use catalog_model::v2::{Cursor, MAX_OPTION_BYTES, NewPart, Profile, ProfilePatch};
 
 use super::{
     Entry, Pricing, Variant,
     numbers::{self, Separators},
 };
 use crate::{
-    KIT_QUANTITIES, Options, Sheet,
+    Options, Remedy, Sheet,
     entries::{amount_words::common_end, values},
     mapping::{Mapping, field::Field},
-    messages::{
-        bad_rows::{Cause, RowError},
-        notes::Notes,
-        remarks::Remarks,
-    },
-    plan::shelf_moves::parse_revision,
+    messages::{bad_rows::RowError, faults::Code, notes::Notes},
+    plan::{KIT_QUANTITIES, shelf_moves::parse_revision},
     reading::table::Line,
 };
 
-const PROMISED: &str =
-    "rows with promised units, which are not imported (add-stock --promised offers them in a new store)";
+const PROMISED: &str = "rows with promised units, which are not imported (promise them again in a new store)";
 const OWED: &str =
     "rows with owed units, which are not imported (their orders wait for them in the store that was exported)";
 
@@ -42,7 +37,7 @@ pub(super) struct Reader<'a> {
     /// The field in which an unrecognised status was last found.
     pub unknown_status: Option<Field>,
     pub notes: Notes,
-    pub remarks: Remarks,
+
     /// The titles that occur in several rows. Empty unless titles are used as keys.
     pub repeated_titles: HashSet<&'a str>,
     /// The parts of each composite item (another system's kit), by line number.
@@ -73,7 +68,7 @@ impl<'a> Reader<'a> {
             unknown_status: None,
             separators,
             notes,
-            remarks: Remarks::default(),
+
             repeated_titles,
             composites: HashMap::new(),
         }
@@ -94,17 +89,21 @@ impl<'a> Reader<'a> {
             is_stock_cleared = on_hand.is_none();
             entry.expected = self.units_in(line, mapping.cell(line, Field::Expected))?;
             entry.revision = self.revision(line)?;
-            if mapping.all_locations.is_some() {
+            let reads_locations = mapping.all_locations.is_some() && self.options.reads_stock();
+            if reads_locations {
                 self.read_locations(line, &mut entry)?;
             }
             self.read_unsold(line, &mut entry)?;
-            if mapping.all_locations.is_some() {
+            if reads_locations {
                 entry.debt = self.debt(line, &entry)?;
             }
         } else if mapping.has_units(line) {
             self.notes.warn_of(KIT_QUANTITIES, line.number, mapping.label(line));
         }
-        if !mapping.has(Field::Title) {
+        entry.exported_state = mapping.cell(line, Field::ExportedState).map(|cell| cell.text().into());
+        if mapping.is_partial() {
+            // The title only shows whether the row is about the item with its key, so its errors do not matter.
+            entry.title = self.title(variant, &entry).unwrap_or_default();
             if mapping.is_delivery {
                 self.read_barcode(line, &mut entry);
             }
@@ -114,14 +113,13 @@ impl<'a> Reader<'a> {
             return Ok(entry);
         }
         self.describe(variant, &mut entry)?;
-        entry.exported_state = mapping.cell(line, Field::ExportedState).map(|cell| cell.text().into());
         for (field, what) in [(Field::Promised, PROMISED), (Field::Owed, OWED)] {
             if mapping.text(line, field).contains(|digit| matches!(digit, '1'..='9')) {
                 self.notes.warn_of(what, line.number, entry.label());
             }
         }
         if mapping.has(Field::PerCustomer) {
-            entry.per_customer = Some(values::limit(mapping.text(line, Field::PerCustomer).as_bytes())?);
+            entry.per_customer = Some(values::limit(mapping.text(line, Field::PerCustomer))?);
         }
         self.read_plain_fields(line, &mut entry)?;
         self.read_tracking(variant, &mut entry)?;
@@ -131,13 +129,19 @@ impl<'a> Reader<'a> {
         if entry.is_kit() {
             entry.profile.tracked = None;
             entry.in_stock = None;
-            entry.is_stock_blank = false;
+            entry.is_unlimited = false;
         }
         self.read_visibility(variant, &mut entry)?;
-        if !Profile::default().patched(&entry.profile).is_well_formed() {
+        if entry.profile != ProfilePatch::default() && !Profile::default().patched(&entry.profile).is_well_formed() {
             return Err(format!("options need distinct names, and at most {MAX_OPTION_BYTES} bytes in all").into());
         }
         Ok(entry)
+    }
+
+    /// Adds to an error the answer that the column of `field` is not read.
+    pub fn or_skip_column(&self, error: RowError, field: Field) -> RowError {
+        let Some((name, column)) = field.name().zip(self.mapping.fields.get(&field)) else { return error };
+        error.or(Remedy::new("column", format!("{name}="), format!("to skip {}", self.mapping.quoted(&[*column], ""))))
     }
 
     fn revision(&self, line: &Line) -> Result<Option<Cursor>, String> {
@@ -150,7 +154,7 @@ impl<'a> Reader<'a> {
     /// `--bad-values clear`.
     fn unless_cleared<T>(&mut self, value: Result<T, RowError>, line: &Line) -> Result<Option<T>, RowError> {
         match value {
-            Err(RowError { cause: Cause::NoPrice | Cause::NoQuantity, why }) if self.options.clears_bad_values => {
+            Err(RowError { code: Code::NoPrice | Code::NoQuantity, why, .. }) if self.options.clears_bad_values => {
                 let label = self.mapping.label(line);
                 self.notes.warn_with("values that are no numbers, left out", line.number, label, &why);
                 Ok(None)

@@ -5,8 +5,8 @@ use super::Variant;
 use crate::{
     Faults, Sheet, Unreadable,
     mapping::field::Field,
-    messages::bad_rows::{Cause, RowError},
-    reading::table::{Kind, Line},
+    messages::{bad_rows::RowError, faults::Code},
+    reading::table::{Kind, Line, cell_name},
 };
 
 impl Sheet {
@@ -21,9 +21,8 @@ impl Sheet {
             return Ok(());
         };
         let why = format!(
-            "the cell {}{} ({}) has a formula without a stored value: open the file in a spreadsheet, and save it as .xlsx",
-            column_letters(cell.column),
-            self.mapping.places.split(line).1,
+            "the cell {} ({}) has a formula without a stored value: open the file in a spreadsheet, and save it as .xlsx",
+            cell_name(cell.column as u64, self.mapping.places.split(line).1),
             self.mapping.name_of(cell.column)
         );
         Err(Unreadable { line, why }.into())
@@ -35,7 +34,7 @@ impl Sheet {
         let (Some(fields), Some(expected)) = (line.fields, self.header.1) else { return Ok(()) };
         let width = self.mapping.names.len();
         if fields > expected || line.width() > width {
-            let cause = if is_regular { Cause::ExtraCells } else { Cause::Other };
+            let cause = if is_regular { Code::ExtraCells } else { Code::BadRow };
             let why = format!("{fields} fields, not {width}: a text or price with a separator in it must be quoted");
             return Err(cause.with(why));
         }
@@ -49,10 +48,4 @@ impl Sheet {
             _ => Ok(()),
         }
     }
-}
-
-/// The letters that a spreadsheet shows for a zero-based column index: A to Z, AA, and so on.
-fn column_letters(column: usize) -> String {
-    let last = char::from(b'A' + (column % 26) as u8);
-    if column < 26 { last.to_string() } else { format!("{}{last}", column_letters(column / 26 - 1)) }
 }

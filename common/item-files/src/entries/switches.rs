@@ -6,21 +6,18 @@ use super::{Entry, Reader, Variant};
 use crate::{
     entries::flags::{flag, has_quantity, is_sold_out},
     mapping::{field::Field, formats::Rule},
-    messages::bad_rows::{Cause, RowError},
+    messages::{bad_rows::RowError, faults::Code},
     reading::{header::plain, table::Line},
 };
 
 impl Reader<'_> {
-    pub(super) fn read_tracking(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
+    pub(super) fn read_tracking(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), RowError> {
         let mapping = self.mapping;
         let Variant { line, parent, .. } = variant;
         let quantity = mapping.text(line, Field::Quantity);
         entry.in_stock = if is_sold_out(quantity) { Some(false) } else { self.flag(line, Field::InStock)? };
         entry.profile.tracked = self.tracked(variant)?;
-        entry.is_stock_blank = mapping.format.is_generic()
-            && mapping.has_stock()
-            && quantity.is_empty()
-            && (entry.on_hand, entry.in_stock, entry.profile.tracked) == (None, None, None);
+        entry.is_unlimited = self.is_unlimited(line);
         let has_parents = mapping.has_any(&[Field::Type, Field::RowKind]);
         let shares_stock = quantity.eq_ignore_ascii_case("parent")
             || has_parents && quantity.is_empty() && has_quantity(mapping.text(parent, Field::Quantity))
@@ -38,7 +35,19 @@ impl Reader<'_> {
         Ok(())
     }
 
-    fn tracked(&self, Variant { line, parent, .. }: Variant<'_>) -> Result<Option<bool>, String> {
+    fn is_unlimited(&self, line: &Line) -> bool {
+        let mapping = self.mapping;
+        // Square writes "No" to turn off stock tracking for an item.
+        let says = |field, word| mapping.text(line, field).eq_ignore_ascii_case(word);
+        let is_uncounted = |column: &usize| matches!(&*plain(line.text(*column)), "" | "instock");
+        says(Field::Quantity, "unlimited")
+            || says(Field::NewQuantity, "no")
+            || mapping.follows(Rule::UncountedIsUntracked)
+                && !mapping.stock_columns.is_empty()
+                && mapping.stock_columns.iter().all(is_uncounted)
+    }
+
+    fn tracked(&self, Variant { line, parent, .. }: Variant<'_>) -> Result<Option<bool>, RowError> {
         if self.mapping.follows(Rule::TrackingLevel) {
             return Ok(self.mapping.cell(parent, Field::Tracked).map(|level| plain(level.text()) != "none"));
         }
@@ -78,7 +87,7 @@ impl Reader<'_> {
                         let cell = mapping.cell(line, field).map(|cell| mapping.quote(cell)).unwrap_or_default();
                         self.unknown_status = Some(field);
                         let why = format!("{cell}, which does not say whether the item is on sale");
-                        return Err(Cause::UnknownStatus.with(why));
+                        return Err(Code::UnknownStatus.with(why));
                     }
                 };
                 on_sale = says.map(|says| says && on_sale != Some(false)).or(on_sale);
@@ -99,8 +108,8 @@ impl Reader<'_> {
         } else if on_sale == Some(false) {
             self.notes.add("drafts and unpublished rows, not on sale", entry.line);
         } else if is_hidden {
-            let what = "rows that are hidden in the other shop but can be bought there, and are listed here";
-            self.notes.warn(what, entry.line);
+            self.notes.warn("rows that the other shop does not list in public, not on sale", entry.line);
+            on_sale = Some(false);
         }
         entry.profile.on_sale = on_sale.filter(|on_sale| !(*on_sale && variant.is_orphan));
         if entry.cost.is_none() && mapping.has_any(&[Field::Price, Field::Cost]) {
@@ -117,7 +126,7 @@ impl Reader<'_> {
         Ok(())
     }
 
-    pub(super) fn flag(&self, line: &Line, field: Field) -> Result<Option<bool>, String> {
+    pub(super) fn flag(&self, line: &Line, field: Field) -> Result<Option<bool>, RowError> {
         let Some(cell) = self.mapping.cell(line, field) else { return Ok(None) };
         let is_visibility = matches!(field, Field::OnSale | Field::Status);
         match (cell.text().trim_start_matches('\'').trim_end_matches(".0"), &*plain(cell.text())) {
@@ -126,8 +135,8 @@ impl Reader<'_> {
             (_, "outofstock") if is_visibility => Ok(None),
             (_, "inherit") => Ok(None),
             _ => flag(cell.text()).map(Some).ok_or_else(|| {
-                let skip = field.name().map(|name| format!(", or skip the column with --column {name}="));
-                format!("{}: write true or false{}", self.mapping.quote(cell), skip.unwrap_or_default())
+                let error = RowError::from(format!("{}: write true or false", self.mapping.quote(cell)));
+                self.or_skip_column(error, field)
             }),
         }
     }

@@ -11,11 +11,13 @@ use xxhash_rust::xxh3::xxh3_128;
 
 use super::{Entry, Reader, Variant};
 use crate::{
+    Code, Remedy,
     entries::values,
     mapping::{
         field::Field,
         formats::{Rule, Variants},
     },
+    messages::bad_rows::RowError,
     reading::table::{Cell, Kind, Line},
 };
 
@@ -24,13 +26,14 @@ const EXACT_DIGITS: usize = 15;
 
 impl Reader<'_> {
     /// Reads all fields that can be part of an item's key: its item number, SKU, source id, product and options.
-    pub(super) fn identify(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
+    pub(super) fn identify(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), RowError> {
         let mapping = self.mapping;
         let line = variant.line;
         let style = mapping.variants;
         if let Some(cell) = mapping.cell(line, Field::ItemNumber) {
-            let hint = |why| format!("{why}; if these are your own codes, add --column sku={}", cell.column + 1);
-            entry.item_number = Some(values::number("item_number", cell.raw.as_bytes(), 1).map_err(hint)?);
+            let as_skus = || Remedy::new("column", format!("sku={}", cell.column + 1), "if these are your own codes");
+            let hint = |why| RowError::from(why).or(as_skus());
+            entry.item_number = Some(values::number("item_number", cell.text(), 1).map_err(hint)?);
             entry.default_sku = mapping.are_numbers_codes.then(|| cell.text().into());
         }
         let sku = self.identifier(line, Field::Sku)?;
@@ -87,12 +90,24 @@ impl Reader<'_> {
         Ok(())
     }
 
-    pub(super) fn describe(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
+    pub(super) fn describe(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), RowError> {
         let mapping = self.mapping;
         let Variant { line, parent, .. } = variant;
         self.read_barcode(line, entry);
         entry.title = self.title(variant, entry)?;
+        // An existing item can keep its title, so only the plan knows whether any other row needs one.
+        let only_adds = self.options.existing.is_none() && self.options.stock.is_none();
+        if entry.title.is_none() && only_adds && mapping.follows(Rule::Exact) {
+            return Err("title is blank: fill in the cell".to_owned().into());
+        }
         entry.topic = self.topic(variant)?;
+        let whole_title = mapping.text(line, Field::Title);
+        if self.options.shortens_titles
+            && (whole_title.contains('\n') || whole_title.len() > MAX_TITLE)
+            && !mapping.attributes.contains_key("description")
+        {
+            entry.profile.attributes.push(("description".into(), Some(whole_title.into())));
+        }
         if mapping.has(Field::Attributes) {
             entry.profile.clear_attributes = true;
             entry.profile.attributes =
@@ -129,7 +144,7 @@ impl Reader<'_> {
         match first.map_or(Ok(None), |cell| self.identifier_in(cell, Field::Barcode)) {
             Ok(barcode) => entry.profile.barcode = mapping.has(Field::Barcode).then_some(barcode),
             Err(_) => {
-                self.notes.add("barcodes that a spreadsheet has damaged or that are too long, left out", line.number)
+                self.notes.add("barcodes that a spreadsheet has damaged or that are too long, left out", line.number);
             }
         }
         let digits = |cell: &Cell| cell.text().trim_start_matches(['\'', '0']).to_owned();
@@ -138,7 +153,7 @@ impl Reader<'_> {
         }
     }
 
-    fn title(&mut self, variant: Variant<'_>, entry: &Entry) -> Result<Option<Arc<str>>, String> {
+    pub(super) fn title(&mut self, variant: Variant<'_>, entry: &Entry) -> Result<Option<Arc<str>>, RowError> {
         let mapping = self.mapping;
         let is_variant =
             matches!(entry.profile.product, Some(Some(_))) && !variant.is_orphan && !mapping.follows(Rule::Exact);
@@ -155,11 +170,21 @@ impl Reader<'_> {
             _ => &title,
         };
         let mut title = self.without_entities(content).into_owned();
+        if self.options.shortens_titles {
+            let room = MAX_TITLE.saturating_sub(options.len() + " - ".len());
+            let short = prefix(title.lines().next().unwrap_or_default(), room).trim_end();
+            if short != title {
+                self.notes.add("titles that were shortened", entry.line);
+                title = short.to_owned();
+            }
+        }
         if !options.is_empty() && !title.ends_with(&format!(" - {options}")) {
             title = format!("{title} - {options}");
         }
         if title.len() > MAX_TITLE {
-            return Err(format!("title has {} bytes, not 1 to {MAX_TITLE}: shorten it", title.len()));
+            return Err(
+                Code::LongTitle.with(format!("title has {} bytes, not 1 to {MAX_TITLE}: shorten it", title.len()))
+            );
         }
         Ok(Some(title.into()))
     }
@@ -179,7 +204,7 @@ impl Reader<'_> {
             if mapping.follows(Rule::Exact) {
                 return Err(format!("topic has {} bytes, not 1 to {MAX_TOPIC}: shorten it", topic.len()));
             }
-            self.notes.add("topics that are too long, shortened", line.number);
+            self.notes.add("categories that are too long, shortened", line.number);
         }
         Ok(Some(prefix(&self.unescaped(&self.without_entities(topic)), MAX_TOPIC).into()))
     }
@@ -187,7 +212,7 @@ impl Reader<'_> {
     fn text(&mut self, name: &str, cell: &Cell, line: u64) -> Result<String, String> {
         self.check_no_date(cell)?;
         let text = self.content(cell);
-        values::text(name, text.as_bytes(), true, usize::MAX, |remark| self.remarks.add(remark, line))
+        values::text(name, text, |remark| _ = self.notes.add(remark, line))
     }
 
     pub(super) fn check_no_date(&self, cell: &Cell) -> Result<(), String> {

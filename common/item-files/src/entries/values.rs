@@ -2,12 +2,8 @@
 
 use catalog_model::MAX_NUMBER;
 use encoding_rs::WINDOWS_1252;
-use money::Currency;
 
-use crate::{
-    messages::{escaping::shown, notes::WARNING, remarks::Remark},
-    reading::record::swallows_rows,
-};
+use crate::{messages::escaping::shown, reading::record::swallows_rows};
 
 /// The characters with which a formula starts in a spreadsheet.
 pub const FORMULA_SIGNS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
@@ -39,98 +35,66 @@ pub fn is_error(text: &str) -> bool {
     ["#NAME?", "#REF!", "#VALUE!", "#DIV/0!", "#N/A", "#NULL!", "#NUM!", "#SPILL!", "#CALC!"].contains(&text)
 }
 
-/// Compares the currency that a file names for its costs with the store's currency. Returns a warning if the store has
-/// no currency.
-///
-/// # Errors
-/// If the currencies differ, because the same number would mean a different amount.
-pub fn check_cost_currency(code: &str, store: Option<Currency>) -> Result<Option<String>, String> {
-    let code = Currency::from_code(code).map_or_else(|| shown(code), |currency| currency.to_string());
-    match store {
-        None => Ok(Some(format!(
-            "{WARNING}the costs are in {code}, and the store has no currency: run catalogctl currency {code}"
-        ))),
-        Some(currency) if currency.has_sign(&code) => Ok(None),
-        Some(currency) => Err(format!(
-            "the file has costs in {code}, and the store sells in {currency}: convert them and change the column currency, or run \
-             catalogctl currency {code}"
-        )),
-    }
-}
-
 /// Whether a spreadsheet has destroyed an identifier, as in `9.78E+12`.
 pub fn is_destroyed(text: &str) -> bool {
     let parts = text.split_once("E+").or_else(|| text.split_once("e+"));
     is_error(text) || parts.is_some_and(|(digits, power)| is_digits(power) && digits.split(['.', ',']).all(is_digits))
 }
 
-/// Validates the text in a cell of `column`, which must have 1 to `most` bytes. Surrounding spaces are removed unless
-/// the cell was quoted.
-pub fn text(
-    column: &str,
-    bytes: &[u8],
-    is_quoted: bool,
-    most: usize,
-    mut remark: impl FnMut(Remark),
-) -> Result<String, String> {
-    let text = &*String::from_utf8_lossy(bytes);
+/// Validates the text in a cell of `column`, which is not blank. `remark` is told what is odd about it.
+pub fn text(column: &str, text: &str, mut remark: impl FnMut(&'static str)) -> Result<String, String> {
     let trimmed = text.trim_matches(is_blank);
-    if trimmed.is_empty() && !text.is_empty() {
-        return Err(format!("{column} is blank: fill in the cell"));
-    }
-    let text = if is_quoted { text } else { trimmed };
-    if !is_quoted && text.starts_with('"') {
-        return Err(format!(
-            "{column} has a quote that does not enclose all of it: write \" as \"\", inside a quoted text"
-        ));
-    }
     if is_error(trimmed) {
         let why = "which a spreadsheet writes where it takes a text for a formula: write the text there again, with ' before it";
         return Err(format!("{column} is {trimmed}, {why}"));
     }
     let text = if is_marked(text) {
-        remark(Remark::Apostrophe);
+        remark("texts whose apostrophe before = + - @ or # only marks them for spreadsheets, and was removed");
         &text[1..]
     } else {
         text
     };
-    if !(1..=most).contains(&text.len()) {
-        let advice = if text.is_empty() { "" } else { ": shorten it" };
-        return Err(format!("{column} has {} bytes, not 1 to {most}{advice}", text.len()));
-    }
     if !text.is_ascii() {
         if text.contains('\u{fffd}') {
-            remark(Remark::Lost);
+            remark("texts that contain \u{fffd}, so a character was lost earlier");
         }
         let (bytes, _, is_other) = WINDOWS_1252.encode(text);
         if !is_other && std::str::from_utf8(&bytes).is_ok() {
-            remark(Remark::Garbled);
+            remark("texts that look as if they were decoded with another encoding before, as in CafÃ© for Café");
         }
     }
     Ok(text.to_owned())
 }
 
-pub fn number(column: &str, bytes: &[u8], least: u64) -> Result<u64, String> {
-    let text = String::from_utf8_lossy(bytes);
-    let text = text.trim_matches(is_blank);
-    let whole = without_zeros(text, column == "cost").map(str::to_owned).or_else(|| without_exponent(text));
-    match whole.as_deref().unwrap_or(text).parse::<u64>() {
-        Ok(number) if (least..=MAX_NUMBER).contains(&number) => Ok(number),
+/// Replaces full-width digits, separators and signs with their usual forms.
+pub fn narrowed(text: &str) -> std::borrow::Cow<'_, str> {
+    // Unicode's compatibility forms would go too far: they turn `10²` into 102.
+    let narrow = |c: char| match c {
+        '！'..='～' => char::from_u32(u32::from(c) - u32::from('！') + u32::from('!')).unwrap_or(c),
+        '￥' => '¥',
+        other => other,
+    };
+    if text.is_ascii() { text.into() } else { text.chars().map(narrow).collect() }
+}
+
+/// Parses a whole number in a cell of `column`, in the strict notation of the store's own format.
+pub fn number(column: &str, text: &str, least: u64) -> Result<u64, String> {
+    let number = text.parse().ok().or_else(|| {
+        let whole = without_zeros(text, column == "cost").map(str::to_owned).or_else(|| without_exponent(text));
+        whole?.parse().ok()
+    });
+    match number {
+        Some(number) if (least..=MAX_NUMBER).contains(&number) => Ok(number),
         _ => Err(format!("{column} is \"{}\", {}", shown(text), fault(column, text, least))),
     }
 }
 
-/// Whether a cell is empty or has only invisible characters.
-pub fn is_empty(bytes: &[u8]) -> bool {
-    std::str::from_utf8(bytes).is_ok_and(|text| text.chars().all(is_blank))
-}
-
 /// Parses a purchase limit per customer. 0 is refused, because it could mean either "no limit" or "not for sale".
-pub fn limit(bytes: &[u8]) -> Result<Option<u64>, String> {
-    if is_empty(bytes) || bytes.trim_ascii().eq_ignore_ascii_case(b"none") {
+pub fn limit(text: &str) -> Result<Option<u64>, String> {
+    if text.is_empty() || text.eq_ignore_ascii_case("none") {
         return Ok(None);
     }
-    number("per_customer", bytes, 1).map(Some).map_err(|why| format!("{why} (leave it empty for no limit)"))
+    number("per_customer", text, 1).map(Some).map_err(|why| format!("{why} (leave it empty for no limit)"))
 }
 
 /// Removes the `.0` that some programs write after whole numbers. A price with two decimals is refused, because it may

@@ -116,7 +116,7 @@ pub(super) fn find<'a>(
     if mapping.follows(Rule::ProductRow) {
         let parents: HashSet<_> = variants.iter().filter(|one| one.is_child()).map(|one| one.parent.number).collect();
         let is_parent = |line: &Line| parents.contains(&line.number) && mapping.cell(line, Field::Variation).is_none();
-        variants.extract_if(.., |one| is_parent(one.line)).for_each(|one| notes.add(PARENTS, one.line.number));
+        variants.extract_if(.., |one| is_parent(one.line)).for_each(|one| _ = notes.add(PARENTS, one.line.number));
     }
     Ok(variants)
 }

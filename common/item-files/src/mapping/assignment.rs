@@ -4,52 +4,62 @@ use catalog_model::v2::{self, MAX_NAMED_TEXTS};
 
 use super::{Mapping, OptionName};
 use crate::{
-    Options,
+    Code, Faults, Options, Remedy, Unreadable,
     mapping::{
         field::{Field, plain_columns},
         formats::Rule,
     },
-    messages::{escaping::shown, notes::Notes},
+    messages::escaping::shown,
     reading::table::Line,
 };
 
 impl Mapping {
     pub(super) fn assign(
         &mut self,
+        header: u64,
         lines: &mut Vec<Line>,
         options: &Options,
         store: &[v2::Location],
-    ) -> Result<(), String> {
-        self.ignore(&options.columns)?;
-        self.declare()?;
+    ) -> Result<(), Faults> {
+        let refuse = |why| Faults::from(Unreadable { line: header, why });
+        self.ignore(&options.columns).map_err(refuse)?;
+        self.declare(header)?;
         if self.format.is_generic() {
             if options.translates {
                 self.translate();
             }
-            self.disambiguate(lines, options)?;
+            self.disambiguate(lines, options).map_err(refuse)?;
         }
         if options.location.is_none() && options.locations.is_none() && !(store.len() > 1 && self.has_stock()) {
             self.settle_location(lines);
         }
-        options.columns.iter().try_for_each(|choice| self.choose(choice))?;
+        options.columns.iter().try_for_each(|choice| self.choose(choice, lines)).map_err(refuse)?;
+        self.join_barcodes_of_sheets(lines);
         if options.drops_identical_rows {
             let identical = self.identical_rows(lines);
-            let mut notes = Notes::default();
+
             for line in lines.extract_if(.., |line| identical.contains(&line.number)) {
-                notes.add("rows that repeat an earlier row exactly, left out", line.number);
+                self.remarks.add("rows that repeat an earlier row exactly, left out", line.number);
             }
-            self.remarks.extend(notes.sentences(&self.places));
         }
         if self.format.is_generic() {
+            // Without options, titles that differ invisibly may be the keys of two items of an earlier import.
+            if self.may_have_variants() {
+                self.unify_titles(lines);
+            }
             self.find_variants(lines);
         }
-        if options.is_delivery {
+        // Nothing is asked about the columns that the file's purpose leaves unread.
+        if !options.reads_prices() {
             self.chosen.extend([Field::Price, Field::SalePrice, Field::OnSale, Field::Tracked]);
+        }
+        if !options.reads_stock() {
+            self.chosen.push(Field::Quantity);
         }
         Ok(())
     }
 
-    fn declare(&mut self) -> Result<(), String> {
+    fn declare(&mut self, header: u64) -> Result<(), Faults> {
         let has_own_names = self.format.is_generic() || self.follows(Rule::Exact);
         let declared =
             self.format.fields.iter().copied().chain(has_own_names.then(plain_columns).into_iter().flatten());
@@ -57,10 +67,12 @@ impl Mapping {
             let columns = self.find(names);
             let Some((&first, others)) = columns.split_first() else { continue };
             if let Some(second) = others.first().filter(|second| self.normalized[**second] == self.normalized[first]) {
-                let choose =
-                    field.name().map(|name| format!(", or add --column {name}={} or {name}={}", first + 1, second + 1));
-                let name = shown(&self.names[first]);
-                return Err(format!("the column {name} is there twice: remove one{}", choose.unwrap_or_default()));
+                let why = format!("the column {} is there twice: remove one", shown(&self.names[first]));
+                let remedies = [first + 1, second + 1].into_iter().filter_map(|position| {
+                    let choice = format!("{}={position}", field.name()?);
+                    Some(Remedy::new("column", choice, format!("to read column {position}")))
+                });
+                return Err(Faults::question(Code::Column, header, why, remedies.collect()));
             }
             self.fields.insert(field, first);
             // A generic table gets no fallback for its title or price. Two price columns there are ambiguous, so the

@@ -1,11 +1,13 @@
 //! Applies the user's `--column` choices to the mapping.
 
-use super::{Mapping, OptionName};
+use catalog_model::v2::Sells;
+
+use super::{LocationColumns, Mapping, OptionName, looks};
 use crate::{
     ColumnChoice,
     mapping::field::{Field, Target},
-    messages::escaping::shown,
-    reading::header::plain,
+    messages::{escaping::shown, outline::sheets_with},
+    reading::{header::plain, table::Line},
 };
 
 impl Mapping {
@@ -22,7 +24,7 @@ impl Mapping {
         match columns[..] {
             [column] => Ok(column),
             [] => Err(format!("there is no column {}; the columns are: {}", shown(&choice.column), self.found())),
-            _ => Err(format!("the column {} is there twice: give --column its position", shown(&choice.column))),
+            _ => Err(format!("the column {} is there twice: name it by its position", shown(&choice.column))),
         }
     }
 
@@ -40,7 +42,24 @@ impl Mapping {
         choice.column.is_empty() || usual.is_some_and(|field| choice.target == Target::Field(field))
     }
 
-    pub(super) fn choose(&mut self, choice: &ColumnChoice) -> Result<(), String> {
+    /// Whether `column` has values, and only in sheets where no column of `field` has any. It can then have the same
+    /// meaning.
+    pub(super) fn is_apart(&self, column: usize, field: Field, lines: &[Line]) -> bool {
+        let own = sheets_with(column, lines, &self.places);
+        let shares = |other| sheets_with(other, lines, &self.places).iter().any(|sheet| own.contains(sheet));
+        !own.is_empty() && self.has(field) && !self.columns(field).any(shares)
+    }
+
+    /// Reads the barcodes of further sheets that spell the heading differently.
+    pub(super) fn join_barcodes_of_sheets(&mut self, lines: &[Line]) {
+        for column in Vec::from_iter(self.unused().filter(|_| !self.places.is_empty())) {
+            if looks::may_be_barcode(&self.names[column], &[]) && self.is_apart(column, Field::Barcode, lines) {
+                self.fallbacks.entry(Field::Barcode).or_default().push(column);
+            }
+        }
+    }
+
+    pub(super) fn choose(&mut self, choice: &ColumnChoice, lines: &[Line]) -> Result<(), String> {
         use Field::*;
         if choice.target == Target::Nothing {
             return Ok(());
@@ -52,6 +71,18 @@ impl Mapping {
         self.fields
             .retain(|field, at| Some(*at) != column || self.chosen.contains(field) || is_key && *field != ItemNumber);
         match (&choice.target, column) {
+            (Target::Field(field), Some(column))
+                if self.named.contains(field)
+                    && self.has(*field)
+                    && self.columns(*field).all(|other| other != column) =>
+            {
+                if !self.is_apart(column, *field, lines) {
+                    let both = self.quoted(&[self.fields[field], column], " and ");
+                    let name = field.name().unwrap_or_default();
+                    return Err(format!("{both} both have the meaning {name}: give it to one of them"));
+                }
+                self.fallbacks.entry(*field).or_default().push(column);
+            }
             (Target::Field(field), Some(column)) => {
                 let rivals: &[Field] = match field {
                     Price => &[Cost],
@@ -62,10 +93,21 @@ impl Mapping {
                 };
                 self.fields.retain(|field, _| !rivals.contains(field));
                 self.fields.insert(*field, column);
+                self.named.push(*field);
             }
             (Target::Field(field), None) => _ = self.fields.remove(field),
             (Target::Attribute(name), Some(column)) => _ = self.attributes.insert(name.clone(), vec![column]),
             (Target::Attribute(name), None) => _ = self.attributes.remove(name),
+            (Target::StockAt(name), _) => {
+                self.location_columns.retain(|known| known.name != *name && Some(known.columns[0]) != column);
+                self.location_columns.extend(column.map(|column| LocationColumns {
+                    name: name.clone(),
+                    sells: Sells::Always,
+                    columns: vec![column],
+                    priority: None,
+                    unsold: None,
+                }));
+            }
             (Target::Nothing, _) => {}
             (Target::Option(name), _) => {
                 self.options.retain(|(known, at)| {

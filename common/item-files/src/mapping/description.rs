@@ -6,17 +6,12 @@ use super::{
     support,
 };
 use crate::{
-    Options, Outline, WARNING,
+    Notes, Options, Outline,
     mapping::{
         field::Field,
         formats::{Concern, Format, Rule},
     },
-    messages::{
-        escaping::shown,
-        outline::key_of,
-        remarks::{COST_AND_PRICE, skipped_field},
-        summary::examples,
-    },
+    messages::{escaping::shown, examples::examples, outline::key_of},
     reading::table::Line,
 };
 
@@ -59,6 +54,9 @@ impl Mapping {
                 columns[*at].meanings.push(format!("option:{name}"));
             }
         }
+        for location in &self.location_columns {
+            location.columns.iter().for_each(|at| columns[*at].meanings.push(format!("quantity:{}", location.name)));
+        }
         for at in self.used() {
             if columns[at].meanings.is_empty() {
                 columns[at].meanings.push("other".to_owned());
@@ -86,67 +84,76 @@ impl Mapping {
         declared.map(|(field, _)| *field).or(Field::called(name).filter(is_exact))
     }
 
-    /// Warnings about readings that may be wrong, but do not stop the import.
-    pub fn warnings(&self, lines: &[Line]) -> Vec<String> {
-        let mut warnings = Vec::from_iter(self.trade_price_warning(lines));
+    /// Warns of readings that may be wrong, but do not stop the import.
+    pub fn warn(&self, lines: &[Line], notes: &mut Notes) {
         if let Some(column) = self.repeating_title(lines) {
             let name = self.quoted(&[column], "");
-            warnings.push(format!("{WARNING}{name} is taken as the title, although most of its values repeat"));
+            notes.caution(format!("{name} is taken as the title, although most of its values repeat"));
         }
-        // A delivery skips all but its keys and units, and a price beside the store's own cost has its own warning.
-        for column in self.unused().filter(|_| !self.is_delivery) {
-            if self.unchanged.contains(&column) && self.format.is_generic() {
-                let name = self.quoted(&[column], "");
-                let why =
-                    format!("{WARNING}{name} is skipped, because a file without titles changes only stock and prices");
-                warnings.extend((!values(lines, column).is_empty()).then_some(why));
-            } else if let Some(field) = self.usual_field(column)
-                && !self.is_chosen(field)
-                && !(field == Field::Price && self.follows(Rule::Exact))
-                && !values(lines, column).is_empty()
-            {
-                warnings.extend(skipped_field(&self.names[column], &key_of(&self.names, column), field));
+        // A delivery, a count and a price list skip most columns on purpose.
+        let skipped = self.unused().filter(|_| !self.is_delivery && !self.only_updates);
+        for column in skipped.filter(|column| lines.iter().any(|line| !line.text(*column).is_empty())) {
+            let name = self.quoted(&[column], "");
+            let key = key_of(&self.names, column);
+            match self.usual_field(column).filter(|field| !self.is_chosen(*field)) {
+                _ if self.unchanged.contains(&column) && self.format.is_generic() => {
+                    notes.caution(format!(
+                        "{name} is skipped, because a file without titles changes only stock and prices"
+                    ));
+                }
+                Some(Field::Price) if self.follows(Rule::Exact) => {
+                    let why = "the file has both cost and price, and items sell at cost, in minor units";
+                    notes.caution(why).offer("column", &format!("price={key}"), "to sell at price");
+                }
+                // Offering to read this column would sell items at their purchase price in cents.
+                Some(Field::Cost) => {
+                    let why = format!("the column {name} is skipped, as what the shop pays");
+                    notes.caution(why).offer("column", &format!("none={key}"), "to confirm that");
+                }
+                field => {
+                    let Some(field) = field.and_then(Field::name) else { continue };
+                    let why = format!("the column {name} is skipped");
+                    notes.caution(why).offer("column", &format!("{field}={key}"), &format!("to read {name}"));
+                }
             }
         }
-        warnings
     }
 
-    /// Sentences that tell the user which format, columns and location were recognised.
-    pub fn describe(&self) -> Vec<String> {
-        let mut sentences = vec![format!("read as {}", self.format.name)];
+    /// Tells the user which format, columns and location were recognised.
+    pub fn describe(&self) -> Notes {
+        let mut notes = Notes::default();
+        let mut format = format!("read as {}", self.format.name);
         let is_guessed = self.format.is_generic();
         if is_guessed {
             let pair = |(field, column): (&Field, &usize)| Some(format!("{}={}", field.name()?, self.name_of(*column)));
-            sentences[0] += &format!(" with {}", self.fields.iter().filter_map(pair).collect::<Vec<_>>().join(", "));
+            format += &format!(" with {}", self.fields.iter().filter_map(pair).collect::<Vec<_>>().join(", "));
         }
-        let location = self.location.iter().filter(|name| !name.is_empty());
-        sentences.extend(location.map(|name| format!("the location is {}", shown(name))));
-        let destination = self.destination.iter().flatten();
-        sentences.extend(destination.map(|code| format!("the stock is that of the store's location {code}")));
-        sentences.extend(self.left_out.clone());
-        sentences.extend_from_slice(&self.remarks);
+        notes.say(format);
+        if let Some(name) = self.location.as_ref().filter(|name| !name.is_empty()) {
+            notes.say(format!("the location is {}", shown(name)));
+        }
+        if let Ok(Some(code)) = &self.destination {
+            notes.say(format!("the stock is that of the store's location {code}"));
+        }
+        notes.absorb(self.remarks.clone());
         if self.is_title_key && !self.is_delivery {
-            sentences.push(
-                "titles identify the items, so a later file with a changed title adds an item; --column sku=COLUMN names a better key"
-                    .to_owned(),
+            notes.say(
+                "titles identify the items, so a later file with a changed title adds an item: SKUs are a better key",
             );
         }
         let skipped = self.list(self.skipped(), if is_guessed { 40 } else { 5 });
         if !skipped.is_empty() {
-            sentences.push(format!("columns that were skipped: {skipped}"));
+            notes.say(format!("columns that were skipped: {skipped}"));
         }
         let foreign = self.list(self.unused().filter(|column| languages::knows(&self.names[*column])), 40);
         if is_guessed && !self.is_translated && !foreign.is_empty() {
-            sentences.push(format!("to read {foreign} too, add --headers translated"));
-        }
-        if self.follows(Rule::Exact) && self.has(Field::Cost) && !self.find("price").is_empty() {
-            sentences.push(COST_AND_PRICE.to_owned());
+            let note = notes.say(format!("headings in another language were not translated: {foreign}"));
+            note.offer("headers", "translated", "to read those columns too");
         }
         if self.has(Field::Held) && self.has(Field::Quantity) && self.location_columns.is_empty() {
-            sentences
-                .push("the units on hand of each item are its quantity plus held; no holds are created".to_owned());
+            notes.say("the units on hand of each item are its quantity plus held; no holds are created");
         }
-        sentences
+        notes
     }
 
     /// The quoted names of the columns read as price, as stock and as barcode. Empty columns are omitted if another
@@ -168,7 +175,7 @@ impl Mapping {
     }
 
     /// Sentences that list the skipped columns that could be the price, the stock or the barcode, with example values.
-    pub fn skipped_candidates(&self, lines: &[Line]) -> Vec<String> {
+    pub fn skipped_candidates(&self, lines: &[Line], options: &Options) -> Vec<String> {
         let is_generic = self.format.is_generic();
         let could_be = |concern, name: &str, values: &[&str]| {
             let is_named = looks::is_named(name, concern)
@@ -182,9 +189,9 @@ impl Mapping {
             let name = &self.names[column];
             let values = values(lines, column);
             let fits = [
-                !self.is_delivery && could_be(Concern::Price, name, &values),
-                could_be(Concern::Stock, name, &values),
-                looks::may_be_barcode(name, &values),
+                options.reads_prices() && could_be(Concern::Price, name, &values),
+                options.reads_stock() && could_be(Concern::Stock, name, &values),
+                !self.only_updates && looks::may_be_barcode(name, &values),
             ];
             for (list, _) in found.iter_mut().zip(fits).filter(|(_, fits)| *fits && !values.is_empty()) {
                 list.push(format!("{} ({})", self.quoted(&[column], ""), examples(lines, column).join("; ")));

@@ -43,6 +43,7 @@ impl Mapping {
             }
         } else if self.local_columns().is_empty()
             && self.names.iter().all(|name| own_column(name).is_none())
+            && self.location_columns.is_empty()
             && options.into.is_none()
         {
             options.into = options.location.take();
@@ -72,12 +73,12 @@ impl Mapping {
             let codes: Vec<_> = store.iter().map(|location| &*location.code).collect();
             format!("the store has no location \"{}\", only {}: {advice}", shown(name), codes.join(", "))
         };
-        let add = || Remedy::new("--locations", "all", "to add it as a new location");
+        let add = || Remedy::new("locations", "all", "to add it as a new location");
         let is_each = self.all_locations == Some(AllLocations::Each);
         if let Some(name) = &options.into {
             if is_each {
-                let why = "--into takes one location of the file: add --location, or --locations sum";
-                return Err((why.to_owned(), Vec::new()));
+                let why = "the stock goes to one location, but the file has several: choose one of the file's";
+                return Err((why.to_owned(), vec![Remedy::new("locations", "sum", "to add them up")]));
             }
             return match find(store, name) {
                 Some(location) => Ok(Some(location.code.clone())),
@@ -91,13 +92,13 @@ impl Mapping {
         if let Some(new) = self.location_columns.iter().find(|one| find(store, &one.name).is_none())
             && is_each
             && options.locations.is_none()
-            && !self.has(Field::Title)
+            && self.is_partial()
         {
             return Err((unknown(&new.name, "correct the column, or add the location"), vec![add()]));
         }
-        let into = |one: &Location| Remedy::new("--into", &*one.code, format!("if it is \"{}\"", shown(&one.name)));
+        let into = |one: &Location| Remedy::new("into", &*one.code, format!("if it is \"{}\"", shown(&one.name)));
         let Some(name) = self.location.as_deref().filter(|name| !name.is_empty()) else {
-            let why = "the file does not say where the delivery has arrived: name the location with --into".to_owned();
+            let why = "the file does not say where the delivery has arrived".to_owned();
             let is_open = self.is_delivery && !is_each;
             return if is_open { Err((why, store.iter().take(MAX_OFFERED).map(into).collect())) } else { Ok(None) };
         };
@@ -107,7 +108,7 @@ impl Mapping {
                 remedies.push(add());
                 remedies.extend(self.has(Field::Location).then(shelves_remedy));
             }
-            (unknown(name, "say with --into which one the file means"), remedies)
+            (unknown(name, "say which one the file means"), remedies)
         })
     }
 
@@ -116,7 +117,10 @@ impl Mapping {
         let says_shelf = self.is_shelf || name_of(Field::OnHand) == "onshelf";
         let says_unsold = name_of(Field::Quantity).starts_with("available") && !says_shelf;
         if says_shelf && options.count == Some(CountKind::WithoutCommitted) {
-            return Err("a column on_shelf includes the units that are sold and not shipped: leave out --count".into());
+            return Err(
+                "a column on_shelf includes the units that are sold and not shipped, so it cannot leave them out"
+                    .into(),
+            );
         }
         self.is_shelf = options.count.map_or(says_shelf, |kind| kind == CountKind::OnShelf);
         self.is_without_committed = options.count.map_or(says_unsold, |kind| kind == CountKind::WithoutCommitted);

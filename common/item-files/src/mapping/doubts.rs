@@ -16,7 +16,7 @@ use super::{
     support,
 };
 use crate::{
-    Faults, Remedy, WARNING,
+    Code, ExistingItems, Faults, Options, Remedy,
     entries::flags::flag,
     mapping::{
         field::Field,
@@ -28,32 +28,32 @@ use crate::{
 /// The maximum number of columns that one question offers as answers.
 pub(super) const MAX_OFFERED: usize = 12;
 
-struct Doubt {
-    why: String,
-    remedies: Vec<Remedy>,
+pub(super) struct Doubt {
+    pub why: String,
+    pub remedies: Vec<Remedy>,
 }
 
 impl Mapping {
     /// Refuses a file that can be interpreted in more than one way. `header` is the line number of the column names.
-    pub fn check_doubts(&self, header: u64, lines: &[Line]) -> Result<(), Faults> {
-        use Field::*;
+    pub fn check_doubts(&self, header: u64, lines: &[Line], options: &Options) -> Result<(), Faults> {
         if !self.follows(Rule::Exact) && !self.format.essential.is_empty() {
             self.ask_about_columns(header, lines)?;
         }
         self.check_parts(lines)?;
-        if self.is_delivery && !self.has_stock() {
-            let why =
-                format!("a delivery needs its units: add --column quantity=COLUMN; the columns are: {}", self.found());
-            return Err(Faults::question(header, why, Vec::new()));
-        }
-        if self.has_any(&[Title, Cost, Price, SalePrice, LocalPrice]) || self.has_stock() || self.is_probe {
+        let missing = if options.reads_stock() && (self.is_delivery || self.only_updates) && !self.has_stock() {
+            "no column is known to have the quantities"
+        } else if options.existing == Some(ExistingItems::Prices) && !self.has_prices() {
+            "no column is known to have the prices"
+        } else if !self.has(Field::Title) && !self.has_prices() && !self.has_stock() {
+            "no column is known to have the titles, the prices or the quantities"
+        } else {
+            return Ok(());
+        };
+        if self.is_probe {
             return Ok(());
         }
-        let why = format!(
-            "there is no title, price or stock: add --column title=COLUMN, price=COLUMN or quantity=COLUMN; the columns are: {}",
-            self.found()
-        );
-        Err(Faults { lacks_meanings: true, ..Faults::question(header, why, Vec::new()) })
+        let why = format!("{missing}: give the columns their meanings; the columns are: {}", self.found());
+        Err(Faults::question(Code::NoMeanings, header, why, Vec::new()))
     }
 
     /// The skipped columns of a generic table whose headings allow them to be the missing price or stock.
@@ -69,44 +69,24 @@ impl Mapping {
 
     fn ask_about_columns(&self, header: u64, lines: &[Line]) -> Result<(), Faults> {
         if let Some(why) = self.renamed_column(lines) {
-            return Err(Faults::question(header, why, Vec::new()));
+            return Err(Faults::question(Code::Column, header, why, Vec::new()));
         }
         let concerns = [Concern::Price, Concern::SalePrice, Concern::Stock, Concern::Visibility];
         let doubts = concerns.into_iter().filter_map(|concern| self.doubt(concern, lines)).chain(self.tracking(lines));
         let identity = [self.ask_about_title(header, lines), self.ask_about_sku(header, lines)];
         Faults::ask_all(identity.into_iter().flatten().chain(doubts.map(|Doubt { why, mut remedies }| {
             remedies.sort_by_key(|remedy| !remedy.is_suggested);
-            Faults::question(header, format!("{why}: say so with --column"), remedies)
+            Faults::question(Code::Column, header, why, remedies)
         })))
     }
 
-    /// Warns that a table's price may be the shop's purchase price, because another column has a higher
-    /// recommended price. Many shops sell below the recommended price, so this does not stop the import.
-    pub(super) fn trade_price_warning(&self, lines: &[Line]) -> Option<String> {
-        let is_open = self.format.is_generic() && !self.is_chosen(Field::Price);
-        let price =
-            *self.fields.get(&Field::Price).filter(|at| is_open && !support::speaks_of_selling(&self.names[**at]))?;
-        let is_higher = |column: usize, line: &Line| looks::amount(line.text(column)) > looks::amount(line.text(price));
-        let other = self.unused().find(|column| {
-            looks::is_recommended_price(&self.names[*column]) && lines.iter().any(|line| is_higher(*column, line))
-        })?;
-        Some(format!(
-            "{WARNING}{} is taken as the price, but it may be what the shop pays, because {} is higher: say so with --column",
-            self.quoted(&[price], ""),
-            self.quoted(&[other], "")
-        ))
-    }
-
     fn tracking(&self, lines: &[Line]) -> Option<Doubt> {
-        if self.has(Field::Tracked) || self.is_chosen(Field::Tracked) || !self.has(Field::Title) {
+        if self.has(Field::Tracked) || self.is_chosen(Field::Tracked) || self.is_partial() {
             return None;
         }
-        // A tracking column matters only if it contradicts the default, which is that exactly the rows with a quantity
-        // are tracked.
+        // A tracking column matters only if it contradicts the default, which is that every item is tracked.
         let matters = |column: usize, line: &Line| {
-            let is_counted = self.cell(line, Field::Quantity).or(self.cell(line, Field::OnHand)).is_some();
-            !line.text(column).is_empty()
-                && flag(line.text(column)) != Some(is_counted != looks::is_negated(&self.names[column]))
+            !line.text(column).is_empty() && flag(line.text(column)) != Some(!looks::is_negated(&self.names[column]))
         };
         let is_candidate = |column: &usize| {
             looks::is_about_tracking(&self.names[*column]) && lines.iter().any(|line| matters(*column, line))
@@ -119,7 +99,7 @@ impl Mapping {
             self.remedy("tracked", *column, "says whose stock is tracked", lines).suggested(is_supported)
         };
         let mut remedies: Vec<_> = readable.map(offer).collect();
-        remedies.push(Remedy::new("--column", "tracked=", "if none of these: every item with a quantity is tracked"));
+        remedies.push(Remedy::new("column", "tracked=", "if none of these: every new item is tracked"));
         let why = format!("{} may say whose stock is tracked", self.quoted(&columns, " or "));
         (!columns.is_empty()).then_some(Doubt { why, remedies })
     }
@@ -148,7 +128,7 @@ impl Mapping {
     }
 
     fn doubt(&self, concern: Concern, lines: &[Line]) -> Option<Doubt> {
-        let is_partial = !self.has(Field::Title);
+        let is_partial = self.is_partial();
         let is_settled = match concern {
             Concern::Price | Concern::Stock => false,
             Concern::SalePrice => {
@@ -164,7 +144,9 @@ impl Mapping {
         let has_values = |column: &usize| !self.format.is_generic() || says_something(&values(lines, *column), concern);
         let found = concern.fields().iter().filter_map(|field| self.fields.get(field)).copied().find(has_values);
         match found {
-            Some(column) if self.format.is_generic() => self.competition(concern, column, lines),
+            Some(column) if self.format.is_generic() => self
+                .competition(concern, column, lines)
+                .or_else(|| self.trade_price(lines).filter(|_| concern == Concern::Price)),
             Some(_) => None,
             None => self.absence(concern, lines, is_partial),
         }
@@ -175,7 +157,8 @@ impl Mapping {
     }
 
     fn absence(&self, concern: Concern, lines: &[Line], is_partial: bool) -> Option<Doubt> {
-        let by_values = self.format.essential.contains(&concern) && (!is_partial || self.is_delivery);
+        let by_values =
+            self.format.essential.contains(&concern) && (!is_partial || self.is_delivery || self.only_updates);
         let is_candidate = |column: &usize, by_values: bool| {
             let name = &self.names[*column];
             let values = values(lines, *column);
@@ -259,6 +242,17 @@ impl Mapping {
         if remedies.is_empty() && columns.is_empty() {
             return None;
         }
+        match concern {
+            Concern::Price if self.format.is_generic() => {
+                let others =
+                    self.columns_of_amounts(lines).into_iter().map(|column| self.offer(concern, column, lines));
+                let others =
+                    Vec::from_iter(others.filter(|other| remedies.iter().all(|one| one.settings != other.settings)));
+                remedies.extend(others);
+            }
+            Concern::Stock => remedies.extend(self.as_locations(&columns)),
+            _ => {}
+        }
         let mut without = concern.none();
         if concern == Concern::Visibility && self.has(Field::SalePrice) && !self.find("on_sale").is_empty() {
             without.condition = "if On Sale says whether the sale price applies".to_owned();
@@ -293,9 +287,11 @@ impl Mapping {
         };
         let columns: Vec<_> = [found].into_iter().chain(self.unused().filter(is_rival)).take(MAX_OFFERED).collect();
         let offers = columns.iter().map(|column| self.offer(concern, *column, lines));
+        let together = self.as_one_column(concern, &columns, lines);
+        let locations = self.as_locations(&columns).filter(|_| concern == Concern::Stock && together.is_none());
         (columns.len() > 1).then(|| Doubt {
             why: format!("{} disagree about {}", self.quoted(&columns, " and "), concern.noun()),
-            remedies: offers.chain([concern.none()]).collect(),
+            remedies: together.into_iter().chain(offers).chain(locations).chain([concern.none()]).collect(),
         })
     }
 }

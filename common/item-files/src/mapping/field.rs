@@ -78,7 +78,7 @@ pub enum Field {
     OptionList,
     /// A list of a product's variations that have no rows of their own.
     Choices,
-    /// Whether the other system lists the item online. An item that is hidden there can still be bought there.
+    /// Whether the other system lists the item online. An item that is hidden there is not on sale here.
     Hidden,
     OpensAt,
     /// One of the [`plain_fields`], by its name.
@@ -153,7 +153,7 @@ fn named() -> impl Iterator<Item = (Field, &'static str)> {
     NAMES.into_iter().chain(plain_columns())
 }
 
-/// The fields that `--column` can name, besides `option:NAME`, `attribute:NAME` and `none`.
+/// The fields that `--column` can name, besides `option:NAME`, `attribute:NAME`, `quantity:LOCATION` and `none`.
 pub fn field_names() -> impl Iterator<Item = &'static str> {
     named().map(|(_, name)| name)
 }
@@ -175,6 +175,8 @@ pub enum Target {
     Field(Field),
     Option(String),
     Attribute(String),
+    /// The stock at the location with this code or name.
+    StockAt(String),
     /// The column gets no meaning by its heading or its values, and raises no question.
     Nothing,
 }
@@ -200,13 +202,14 @@ impl FromStr for ColumnChoice {
         let usage = || {
             let fields = field_names().collect::<Vec<_>>().join(", ");
             format!(
-                "write FIELD=COLUMN, as in title=Name or title=2; fields are {fields}, option:NAME, attribute:NAME, none"
+                "write FIELD=COLUMN, as in title=Name or title=2; fields are {fields}, option:NAME, attribute:NAME, quantity:LOCATION, none"
             )
         };
         let (target, column) = text.split_once('=').ok_or_else(usage)?;
         let target = match target.split_once(':').filter(|(_, name)| !name.is_empty()) {
             Some(("option", name)) => Target::Option(name.to_owned()),
             Some(("attribute", name)) => Target::Attribute(name.to_owned()),
+            Some(("quantity", location)) => Target::StockAt(location.to_owned()),
             _ if target == "none" => Target::Nothing,
             _ => Target::Field(named().find(|(_, name)| name.eq_ignore_ascii_case(target)).ok_or_else(usage)?.0),
         };

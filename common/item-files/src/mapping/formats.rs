@@ -49,10 +49,10 @@ pub const UNREADABLE: [(&[&str], &str); 5] = [
         &["Sale Date", "Item Name|Order ID", "Buyer|Buyer User ID"],
         "an Etsy list of sales: download the listings instead",
     ),
-    (&["Internal_ID", "Internal_Variant_ID"], "a Lightspeed eCom export, which cannot be read without --column"),
+    (&["Internal_ID", "Internal_Variant_ID"], "a Lightspeed eCom export, whose columns you must give their meanings"),
     (
         &["product_internal_id|product_sku", "product_name", "product_price", "product_is_inventory_tracked"],
-        "an Ecwid export, which cannot be read without --column",
+        "an Ecwid export, whose columns you must give their meanings",
     ),
     (
         &["Custom label (SKU)", "Relationship", "Relationship details"],

@@ -5,11 +5,12 @@ use std::collections::{HashMap, HashSet};
 
 use super::{Mapping, doubts::MAX_OFFERED, languages, looks::values};
 use crate::{
-    Faults, Options, Remedy, WARNING,
+    Code, Faults, Options, Remedy,
     mapping::{
         field::Field::*,
         formats::{Rule, Variants},
     },
+    messages::outline::key_of,
     reading::table::{Kind, Line},
 };
 
@@ -33,7 +34,7 @@ impl Mapping {
             None if self.has(Title) => self.is_title_key = true,
             None if self.has_any(keys) => {}
             None => {
-                return Err("no column identifies the items: add --column title=COLUMN or --column sku=COLUMN");
+                return Err("no column identifies the items: give one the meaning title or sku");
             }
         }
         Ok(())
@@ -104,23 +105,31 @@ impl Mapping {
         if repeats > 0 && (!has_other_key || repeats >= firsts.len()) {
             self.fields.remove(&Sku);
             self.repeating_sku = (!has_other_key).then_some(column);
-            let name = self.quoted(&[column], "");
-            self.remarks
-                .extend(has_other_key.then(|| format!("{WARNING}{name} is not the SKU, because its values repeat")));
+            if has_other_key {
+                self.remarks
+                    .caution(format!("{} is not the SKU, because its values repeat", self.quoted(&[column], "")));
+            }
         }
     }
 
     pub(super) fn ask_about_sku(&self, header: u64, lines: &[Line]) -> Option<Faults> {
         let column = self.repeating_sku?;
-        let why = format!(
-            "{} is not taken for the SKU, because its values repeat: say so with --column",
-            self.quoted(&[column], "")
-        );
+        let why = format!("{} is not taken for the SKU, because its values repeat", self.quoted(&[column], ""));
         let keys = self.unused().filter(|other| distinct(lines, *other) == lines.len()).take(MAX_OFFERED);
         let mut remedies: Vec<_> = keys.map(|other| self.remedy("sku", other, "has the SKUs", lines)).collect();
         remedies.push(self.remedy("sku", column, "has the SKUs all the same", lines));
-        remedies.push(Remedy::new("--column", "sku=", "if the items have no SKUs"));
-        Some(Faults::question(header, why, remedies))
+        remedies.push(Remedy::new("column", "sku=", "if the items have no SKUs"));
+        Some(Faults::question(Code::Column, header, why, remedies))
+    }
+
+    /// The answer that a table is the shop's own catalogue, unless the user has said so by naming its titles.
+    pub fn as_own_catalogue(&self) -> Option<Remedy> {
+        let choice = format!("title={}", key_of(&self.names, self.guessed_title()?));
+        Some(Remedy::new(
+            "column",
+            choice,
+            "if it is your own catalogue: titles change too, and unknown rows are added",
+        ))
     }
 
     fn guessed_title(&self) -> Option<usize> {
@@ -147,8 +156,7 @@ impl Mapping {
         self.title_question(header, lines, 0, |column| self.usual_field(column) == Some(Title) || is_rival(column))
     }
 
-    /// Asks whether a column with a less usual name for titles has them, because those that were found repeat. Editions
-    /// of a book look the same, so this question does not stop a script.
+    /// Asks whether a column with a less usual name for titles has them, because those that were found repeat.
     pub fn doubt_about_title(&self, header: u64, lines: &[Line]) -> Option<Faults> {
         let found = self.repeating_title(lines)?;
         self.title_question(header, lines, distinct(lines, found), |column| self.usual_field(column) == Some(Title))
@@ -172,9 +180,9 @@ impl Mapping {
         })?;
         let mut remedies =
             Vec::from([rival, found].map(|column| self.remedy("title", column, "has the titles", lines)));
-        remedies.push(Remedy::new("--column", "title=", "if none of these: the file only updates stock or prices"));
-        let why = format!("{} may be the title: say so with --column", self.quoted(&[rival, found], " or "));
-        Some(Faults::question(header, why, remedies))
+        remedies.push(Remedy::new("column", "title=", "if none of these: the file only updates stock or prices"));
+        let why = format!("{} may be the title", self.quoted(&[rival, found], " or "));
+        Some(Faults::question(Code::Column, header, why, remedies))
     }
 }
 

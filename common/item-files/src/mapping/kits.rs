@@ -7,7 +7,7 @@ use catalog_model::v2::{MAX_IDENTIFIER, NewPart};
 
 use super::{Mapping, looks::values};
 use crate::{
-    Faults, Remedy,
+    Code, Faults, Remedy,
     entries::{
         parts::{has_multiplier, parse_parts},
         values::is_digits,
@@ -54,7 +54,7 @@ impl Mapping {
                 && !is_sku(part)
                 && halves.any(|(one, other)| is_other(one) && is_quantity(other) || is_quantity(one) && is_other(other))
         };
-        let mut faults = Faults { has_one_cause: true, ..Faults::default() };
+        let mut faults = Faults { code: Code::Column, has_one_cause: true, ..Faults::default() };
         for line in lines.iter().filter(|line| !self.has_units(line)) {
             let own = self.text(line, Field::Sku).trim_start_matches('\'');
             if let Some(cell) = line.cell(column)
@@ -64,7 +64,7 @@ impl Mapping {
                     .add(line.number, format!("{}: write the parts of a kit as in 6 x CAN; 1 x BOX", self.quote(cell)));
             }
         }
-        faults.remedies.push(Remedy::new("--column", "parts=", "if these items are no kits"));
+        faults.remedies.push(Remedy::new("column", "parts=", "if these items are no kits"));
         Faults::ask_all([faults])
     }
 
@@ -82,7 +82,7 @@ impl Mapping {
     }
 
     fn open_parts_columns(&self) -> Vec<usize> {
-        if self.is_chosen(Field::Parts) || !self.has(Field::Title) || self.is_delivery {
+        if self.is_chosen(Field::Parts) || self.is_partial() || self.is_delivery {
             return Vec::new();
         }
         self.unused().filter(|column| self.normalized[*column] == "parts").collect()

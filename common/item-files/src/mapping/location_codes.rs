@@ -6,7 +6,7 @@ use catalog_model::v2::{
     Location, LocationCode, MAIN, MAX_IDENTIFIER, MAX_LOCATION_CODE, MAX_LOCATIONS, Sells, is_location_code,
 };
 
-use crate::{Entries, Faults, Unreadable, WARNING, messages::escaping::shown, reading::header::plain};
+use crate::{Code, Entries, Faults, Notes, messages::escaping::shown, reading::header::plain};
 
 impl Entries {
     /// Whether the file assigns any stock to a specific location.
@@ -24,14 +24,19 @@ impl Entries {
         Some(main)
     }
 
-    /// Calls [`Entries::place`] as if the store had this `main`, and returns the locations to write. `main` comes last,
+    /// Calls `place` as if the store had this `main`, and returns the locations to write. `main` comes last,
     /// because another location must have `sells: always` before `main` can lose it.
     ///
     /// # Errors
-    /// The same as [`Entries::place`].
-    pub fn place_with(&mut self, store: &[Location], main: Option<Location>) -> Result<Vec<Location>, Faults> {
+    /// If the locations of the file do not fit those of the store.
+    pub fn place_with(
+        &mut self,
+        store: &[Location],
+        main: Option<Location>,
+        notes: &mut Notes,
+    ) -> Result<Vec<Location>, Faults> {
         let changed = |one: &Location| main.clone().filter(|main| main.code == one.code).unwrap_or_else(|| one.clone());
-        let missing = self.place(&store.iter().map(changed).collect::<Vec<_>>())?;
+        let missing = self.place(&store.iter().map(changed).collect::<Vec<_>>(), notes)?;
         Ok(missing.into_iter().chain(main).collect())
     }
 
@@ -41,11 +46,11 @@ impl Entries {
     /// # Errors
     /// If two locations of the file would get the same code, if there would be too many locations, or if stock that the
     /// file sets aside would be for sale.
-    pub fn place(&mut self, store: &[Location]) -> Result<Vec<Location>, Faults> {
+    fn place(&mut self, store: &[Location], notes: &mut Notes) -> Result<Vec<Location>, Faults> {
         let mut codes = BTreeMap::<LocationCode, LocationCode>::new();
         let mut missing = Vec::new();
         for entry in &mut self.entries {
-            let refuse = |why| Err(Unreadable { line: entry.line, why }.into());
+            let refuse = |why| Err(Faults::question(Code::Location, entry.line, why, Vec::new()));
             for (name, _) in &mut entry.locations {
                 if !codes.contains_key(name) {
                     let (sells, priority) = self.settings.get(&**name).copied().unwrap_or_default();
@@ -53,9 +58,7 @@ impl Entries {
                     let location = known.clone().unwrap_or_else(|| new_location(name, sells, priority));
                     let Location { code, priority: kept, .. } = &location;
                     if let Some(priority) = priority.filter(|priority| priority != kept) {
-                        self.notes.push(format!(
-                            "{WARNING}{code} keeps its priority {kept}, although the file has {priority}"
-                        ));
+                        notes.caution(format!("{code} keeps its priority {kept}, although the file has {priority}"));
                     }
                     if let Some((other, _)) = codes.iter().find(|(_, taken)| *taken == code) {
                         let names = format!("\"{}\" and \"{}\"", shown(other), shown(name));
@@ -70,7 +73,7 @@ impl Entries {
                     missing.extend(known.is_none().then_some(location));
                     if store.len() + missing.len() > MAX_LOCATIONS {
                         return refuse(format!(
-                            "a store has at most {MAX_LOCATIONS} locations: use --locations sum or --location NAME"
+                            "a store has at most {MAX_LOCATIONS} locations: add them up, or choose one"
                         ));
                     }
                 }

@@ -14,10 +14,7 @@ use crate::{
         field::Field,
         formats::{Concern, Locations},
     },
-    messages::{
-        escaping::{escaped, shown},
-        notes::WARNING,
-    },
+    messages::escaping::{escaped, shown},
     plan::shelf_moves::REVISION_COLUMN,
     reading::{header::plain, table::Line},
 };
@@ -46,7 +43,9 @@ impl Mapping {
         if let Some(column) = self.find(REVISION_COLUMN).first() {
             self.fields.insert(Field::SheetRevision, *column);
         }
-        let own = self.own_columns().map_err(|why| (why, Vec::new()))?;
+        let mut own = self.own_columns().map_err(|why| (why, Vec::new()))?;
+        // The user may have given further columns to locations.
+        own.append(&mut self.location_columns);
         if !own.is_empty() {
             return self.take_own_columns(own, options);
         }
@@ -54,6 +53,12 @@ impl Mapping {
             Some(how) => self.take_all(lines, how),
             None => self.pick_one(lines, options.location.as_deref()),
         }
+    }
+
+    pub(super) fn all_stock_columns(&self) -> Vec<usize> {
+        let is_stock = |field: &Field| matches!(field, Field::Quantity | Field::NewQuantity);
+        let local = self.local_columns().into_iter().filter(|(_, field, _)| is_stock(field));
+        local.map(|(.., column)| column).chain(self.columns(Field::Quantity)).collect()
     }
 
     /// The names of the file's locations, sorted, and at most 100.
@@ -128,8 +133,7 @@ impl Mapping {
                 let base = self.fields.get(&Field::Price).filter(|base| !prices.contains(base));
                 let offers = base.into_iter().chain(&prices).map(|column| self.offer(Concern::Price, *column, lines));
                 let name = shown(&name);
-                let why =
-                    format!("\"{name}\" has prices of its own, and an item has one price: say which with --column");
+                let why = format!("\"{name}\" has prices of its own, and an item has one price");
                 return Err((why, offers.chain([Concern::Price.none()]).collect()));
             }
             if matches!(field, Field::Quantity | Field::NewQuantity) {
@@ -146,7 +150,7 @@ impl Mapping {
             }
         }
         if self.location_columns.is_empty() {
-            let why = "the file has no locations: leave out --locations, or add --column location=COLUMN";
+            let why = "the file has no locations: do not ask for all of them, or give a column the meaning location";
             return Err((why.to_owned(), Vec::new()));
         }
         self.chosen.push(Field::Quantity);
@@ -173,8 +177,9 @@ impl Mapping {
             let others: Vec<_> = lines.extract_if(.., is_elsewhere).collect();
             let count = |line| self.cell(line, Field::Quantity).or(self.cell(line, Field::OnHand));
             let units = sum(others.iter().filter_map(count).map(|cell| cell.text()));
-            self.left_out =
-                (!others.is_empty()).then(|| format!("{WARNING}{ELSEWHERE}: rows: {}, units: {units}", others.len()));
+            if !others.is_empty() {
+                self.remarks.caution(format!("{ELSEWHERE}: rows: {}, units: {units}", others.len()));
+            }
             return Ok(());
         }
         let mut columns = self.local_columns();
@@ -193,7 +198,9 @@ impl Mapping {
         let others =
             columns.iter().filter(|(name, field, _)| *field == Field::Quantity && Some(name) != self.location.as_ref());
         let units = sum(others.flat_map(|(.., column)| lines.iter().map(|line| line.text(*column))));
-        self.left_out = (units > 0).then(|| format!("{WARNING}{ELSEWHERE}: units: {units}"));
+        if units > 0 {
+            self.remarks.caution(format!("{ELSEWHERE}: units: {units}"));
+        }
         // Even if no location has a value, these columns are the file's stock columns, so the import must not ask for
         // another.
         if self.location.is_none() && !columns.is_empty() {
@@ -234,7 +241,7 @@ impl Mapping {
 }
 
 pub(super) fn shelves_remedy() -> Remedy {
-    Remedy::new("--column", "location=", "if the column names shelves or bins")
+    Remedy::new("column", "location=", "if the column names shelves or bins")
 }
 
 /// Splits a heading such as `on_hand:berlin` into its prefix (`on_hand` or `on_shelf`, in lower case) and the rest.
@@ -261,22 +268,18 @@ fn pick(locations: &BTreeMap<&str, bool>, wanted: Option<&str>) -> Result<Option
         ([name], _) => Ok(Some((**name).to_owned())),
         ([], None) => Ok(None),
         ([], Some(_)) if locations.is_empty() => {
-            Err(("the file has no locations: leave out --location".to_owned(), Vec::new()))
+            Err(("the file has no locations, so none can be chosen".to_owned(), Vec::new()))
         }
         ([], Some(wanted)) => {
-            Err((format!("there is no location \"{}\": give --location one of {}", shown(wanted), names()), Vec::new()))
+            Err((format!("there is no location \"{}\": choose one of {}", shown(wanted), names()), Vec::new()))
         }
         (several, _) => {
-            let remedy = |name: &&&str| {
-                Remedy::new("--location", escaped(name), format!("for the stock at \"{}\"", shown(name)))
-            };
+            let remedy =
+                |name: &&&str| Remedy::new("location", escaped(name), format!("for the stock at \"{}\"", shown(name)));
             let all = [("all", "to keep the stock of each location"), ("sum", "to add them up")];
-            let all = all.map(|(how, condition)| Remedy::new("--locations", how, condition).suggested(how == "all"));
+            let all = all.map(|(how, condition)| Remedy::new("locations", how, condition).suggested(how == "all"));
             let remedies = all.into_iter().chain(several.iter().take(10).map(remedy));
-            let why = format!(
-                "several locations have values: add --locations all, --locations sum, or --location with one of {}",
-                names()
-            );
+            let why = format!("several locations have values: {}", names());
             Err((why, if wanted.is_none() { remedies.collect() } else { Vec::new() }))
         }
     }

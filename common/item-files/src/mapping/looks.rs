@@ -9,6 +9,7 @@ use crate::{
     entries::{
         amount_words::without_tax_words,
         flags::{flag, has_quantity},
+        values::narrowed,
     },
     mapping::formats::Concern,
     reading::{
@@ -155,7 +156,9 @@ pub fn is_negated(name: &str) -> bool {
 
 /// Whether a text is a number, optionally followed by a unit. `A1` and `19%` do not count.
 pub fn is_count(text: &str) -> bool {
-    is_price(text) && text.trim_start_matches(['\'', '-', '−', '>', '≥', ' ']).starts_with(|c: char| c.is_ascii_digit())
+    let text = narrowed(text);
+    is_price(&text)
+        && text.trim_start_matches(['\'', '-', '−', '>', '≥', ' ']).starts_with(|c: char| c.is_ascii_digit())
 }
 
 /// Whether a text is a number, optionally with a currency.
@@ -175,7 +178,8 @@ pub fn is_unknown(name: &str) -> bool {
 
 /// Parses a cell's number in ten-thousandths, ignoring its currency, unit and sign.
 pub fn amount(text: &str) -> Option<u64> {
-    let (signs, digits) = split_price(without_tax_words(text).trim_start_matches(['\'', '-', '−']));
+    let text = narrowed(text);
+    let (signs, digits) = split_price(without_tax_words(&text).trim_start_matches(['\'', '-', '−']));
     if signs.iter().any(|sign| sign.chars().count() > 4 || sign.contains('-')) {
         return None;
     }

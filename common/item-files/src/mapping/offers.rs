@@ -3,11 +3,12 @@
 use super::{
     Mapping,
     looks::{self, values},
+    support,
 };
 use crate::{
-    Remedy,
+    Remedy, Setting,
     mapping::{field::Field, formats::Concern},
-    messages::{escaping::shown, outline::key_of, summary::examples},
+    messages::{escaping::shown, examples::examples, outline::key_of},
     reading::table::Line,
 };
 
@@ -36,11 +37,11 @@ impl Concern {
         let result = match self {
             Self::Price => "new items are not on sale",
             Self::SalePrice => "no item is reduced",
-            Self::Stock => "new items never run out",
+            Self::Stock => "new items have 0 units",
             Self::Visibility => "every new item with a price is on sale",
         };
         let field = self.fields()[0].name().expect("it can be chosen");
-        Remedy::new("--column", format!("{field}="), format!("if none of these: {result}"))
+        Remedy::new("column", format!("{field}="), format!("if none of these: {result}"))
     }
 }
 
@@ -59,12 +60,38 @@ impl Mapping {
         self.remedy(field, column, condition, lines)
     }
 
-    /// The answer `--column FIELD=COLUMN`. It gives the column by its heading, or by its position if the heading would
-    /// be ambiguous or unusable.
+    /// The answer that all `columns` have one meaning, if the further ones share no sheet with the first.
+    pub(super) fn as_one_column(&self, concern: Concern, columns: &[usize], lines: &[Line]) -> Option<Remedy> {
+        let field = concern.fields()[0];
+        let (first, others) = columns.split_first()?;
+        let choice = |column: usize| format!("{}={}", field.name().unwrap_or_default(), key_of(&self.names, column));
+        let condition = format!("if each is {} in its own sheets", concern.noun());
+        let all = others
+            .iter()
+            .fold(Remedy::new("column", choice(*first), condition), |all, other| all.and("column", choice(*other)));
+        others.iter().all(|other| self.is_apart(*other, field, lines)).then_some(all)
+    }
+
+    /// The answer that `columns` are the stock at several locations, if each heading names one, as `Shop qty` does.
+    pub(super) fn as_locations(&self, columns: &[usize]) -> Option<Remedy> {
+        let mut names = Vec::new();
+        let mut settings = Vec::new();
+        for column in columns {
+            let name = support::place_in(&self.names[*column]).filter(|name| !names.contains(name))?;
+            settings
+                .push(Setting { name: "column", value: format!("quantity:{name}={}", key_of(&self.names, *column)) });
+            names.push(name);
+        }
+        let condition = format!("if each is the stock of a location ({})", shown(&names.join(", ")));
+        (names.len() > 1).then(|| Remedy { settings, condition, examples: Vec::new(), is_suggested: false })
+    }
+
+    /// The answer that `column` has the meaning `field`. It gives the column by its heading, or by its position if the
+    /// heading would be ambiguous or unusable.
     pub(super) fn remedy(&self, field: &str, column: usize, condition: &str, lines: &[Line]) -> Remedy {
         let value = key_of(&self.names, column);
         let condition = format!("if {} {condition}", self.quoted(&[column], ""));
-        Remedy { examples: examples(lines, column), ..Remedy::new("--column", format!("{field}={value}"), condition) }
+        Remedy { examples: examples(lines, column), ..Remedy::new("column", format!("{field}={value}"), condition) }
     }
 
     pub fn quoted(&self, columns: &[usize], between: &str) -> String {

@@ -68,6 +68,16 @@ pub fn speaks_of_holdings(name: &str) -> bool {
     has_word(name, HOLDING) || has_word(name, "count counted left")
 }
 
+/// What remains of a heading without its word for the stock: `Shop` of `Shop qty`. `None` if it has no such word, or
+/// no other.
+pub fn place_in(name: &str) -> Option<String> {
+    let parts = name.split(|c: char| !c.is_alphanumeric()).filter(|part| !part.is_empty());
+    let (of_stock, others): (Vec<_>, Vec<_>) =
+        parts.partition(|part| is_in(&words(part).concat(), &[HOLDING, QUANTITY]));
+    let others: Vec<_> = others.into_iter().filter(|part| !is_in(&plain(part), &[FILLERS])).collect();
+    (!of_stock.is_empty() && !others.is_empty()).then(|| others.join(" "))
+}
+
 pub fn speaks_of_selling(name: &str) -> bool {
     has_word(name, SELLING)
 }

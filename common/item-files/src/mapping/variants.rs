@@ -5,8 +5,11 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use icu_normalizer::ComposingNormalizerBorrowed;
+
 use super::{Mapping, OptionName, looks};
 use crate::{
+    entries::values::is_blank,
     mapping::{field::Field, formats::Variants},
     reading::table::Line,
 };
@@ -17,6 +20,22 @@ const NAME: &str = "name nombre nom nome naam";
 const VALUE: &str = "value valor valeur wert waarde";
 
 impl Mapping {
+    /// Gives titles that look the same the spelling of the first, so that a non-breaking space or another encoding of
+    /// an accent does not split a product in two.
+    pub(super) fn unify_titles(&self, lines: &mut [Line]) {
+        let Some(title) = self.fields.get(&Field::Title) else { return };
+        let mut spellings = HashMap::<String, Box<str>>::new();
+        for cell in lines.iter_mut().filter_map(|line| line.cells.iter_mut().find(|cell| cell.column == *title)) {
+            let words: Vec<_> = cell.raw.split(is_blank).filter(|word| !word.is_empty()).collect();
+            let look = ComposingNormalizerBorrowed::new_nfc().normalize(&words.join(" ")).into_owned();
+            cell.raw.clone_from(spellings.entry(look).or_insert_with(|| cell.raw.clone()));
+        }
+    }
+
+    pub(super) fn may_have_variants(&self) -> bool {
+        !self.options.is_empty() || !self.numbered_options().is_empty()
+    }
+
     pub(super) fn find_variants(&mut self, lines: &[Line]) {
         let Some(&title) = self.fields.get(&Field::Title) else { return };
         let numbered = if self.options.is_empty() { self.numbered_options() } else { Vec::new() };

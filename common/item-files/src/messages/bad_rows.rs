@@ -3,73 +3,65 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use crate::{CsvRow, Faults, Places, Remedy, WARNING};
+use crate::{Code, CsvRow, Faults, Notes, Places, Remedy};
 
-/// The kind of error in a row. The user is asked one question for each kind, in the order of this declaration.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) enum Cause {
-    /// All rows have the same number of cells, which is more than the header has.
-    ExtraCells,
-    Fraction,
-    /// The quantity has words or signs, as in `> 10` or `12 pcs`.
-    StockWords,
-    NoQuantity,
-    TooPrecise,
-    /// The price is followed by words, as in `20.00 plus VAT`.
-    PriceWords,
-    NoPrice,
-    UnknownStatus,
-    /// The row repeats an earlier row exactly.
-    Identical,
-    /// The row has no key, or repeats the key of an earlier row.
-    NoOwnKey,
-    /// An error that no import option can work around. The user must correct the file, or skip the row.
-    Other,
-}
+/// The most answers that single rows add to one question.
+const MAX_OWN_REMEDIES: usize = 4;
 
-impl Cause {
+impl Code {
     /// The import option that would accept rows with this error. It is offered but never suggested, because the rows
     /// may be right and the import may be reading the wrong column.
     fn repair(self) -> Option<Remedy> {
         let (option, value, condition) = match self {
-            Self::ExtraCells => ("--extra-cells", "columns", "if the last columns only lack their headings"),
-            Self::Fraction => ("--fractions", "down", "to round these quantities down"),
-            Self::StockWords => ("--stock-words", "ignore", "to take the number alone, such as 10 for > 10"),
-            Self::NoQuantity => ("--bad-values", "clear", "to import these rows without stock"),
-            Self::TooPrecise => ("--round-prices", "nearest", "to round these prices"),
-            Self::PriceWords => ("--price-words", "ignore", "if buyers pay these amounts, with nothing added"),
-            Self::NoPrice => ("--bad-values", "clear", "to import these rows without a price, not on sale"),
-            Self::UnknownStatus => ("--unknown-status", "hide", "to import these rows as not on sale"),
-            Self::Identical => ("--identical-rows", "once", "if it is the same item, whose units count once"),
-            Self::NoOwnKey => ("--separate-rows", "yes", "if they are separate items"),
-            Self::Other => return None,
+            Self::ExtraCells => ("extra_cells", "columns", "if the last columns only lack their headings"),
+            Self::Fraction => ("fractions", "down", "to round these quantities down"),
+            Self::StockWords => ("stock_words", "ignore", "to take the number alone, such as 10 for > 10"),
+            Self::NoQuantity => ("bad_values", "clear", "to import these rows without stock"),
+            Self::TooPrecise => ("round_prices", "nearest", "to round these prices"),
+            Self::PriceWords => ("price_words", "ignore", "if buyers pay these amounts, with nothing added"),
+            Self::NoPrice => ("bad_values", "clear", "to import these rows without a price, not on sale"),
+            Self::UnknownStatus => ("unknown_status", "hide", "to import these rows as not on sale"),
+            Self::Identical => ("identical_rows", "once", "if it is the same item, whose units count once"),
+            Self::NoOwnKey => ("separate_rows", "yes", "if they are separate items"),
+            Self::LongTitle => {
+                ("bad_values", "shorten", "to take the first line of each title, and keep all of it as the description")
+            }
+            Self::PricesDiffer => ("bad_values", "highest", "to give each item its highest price"),
+            _ => return None,
         };
         Some(Remedy::new(option, value, condition))
     }
 
-    pub fn with(self, why: String) -> RowError {
-        RowError { cause: self, why }
+    pub(crate) fn with(self, why: String) -> RowError {
+        RowError { code: self, why, remedies: Vec::new() }
     }
 }
 
 #[derive(Debug)]
 pub(crate) struct RowError {
-    pub cause: Cause,
+    pub code: Code,
     pub why: String,
+    /// Answers that depend on the row, besides the usual one for `code`.
+    pub remedies: Vec<Remedy>,
 }
 
 impl RowError {
+    pub fn or(mut self, remedy: Remedy) -> Self {
+        self.remedies.push(remedy);
+        self
+    }
+
     /// The letters of the error message, if the remedy for the error would ignore words in a cell. Errors with the same
     /// letters are about the same words.
     fn wording(&self) -> Option<String> {
-        let drops_words = matches!(self.cause, Cause::StockWords | Cause::PriceWords);
+        let drops_words = matches!(self.code, Code::StockWords | Code::PriceWords);
         drops_words.then(|| self.why.chars().filter(|c| c.is_alphabetic()).collect())
     }
 }
 
 impl From<String> for RowError {
     fn from(why: String) -> Self {
-        Cause::Other.with(why)
+        Code::BadRow.with(why)
     }
 }
 
@@ -83,6 +75,8 @@ pub struct BadRows {
     pub(crate) wrong_stock: Option<Remedy>,
     pub(crate) wrong_price: Option<Remedy>,
     pub(crate) wrong_status: Option<Remedy>,
+    /// Answers that take rows for something other than items, each with the lines of those rows.
+    pub(crate) other_roles: Vec<(HashSet<u64>, Remedy)>,
     /// The item's name and the error of each bad row, by line number.
     rows: BTreeMap<u64, (String, RowError)>,
 }
@@ -110,10 +104,6 @@ impl BadRows {
         }
     }
 
-    pub(crate) fn are_skipped(&self) -> bool {
-        self.are_skipped
-    }
-
     pub(crate) fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
@@ -134,44 +124,47 @@ impl BadRows {
         if self.are_skipped && has_good_rows {
             return Ok(());
         }
-        let skip = has_good_rows.then(|| Remedy::new("--bad-rows", "skip", "to skip the rows with errors"));
+        let skip = has_good_rows.then(skipping);
         let mut questions = BTreeMap::new();
         // One answer would accept both `12 pcs` and `2 weeks`, so list each distinct wording before any repetition.
         let mut wordings = HashSet::new();
         let (firsts, repeats): (Vec<_>, Vec<_>) =
-            self.rows.iter().partition(|(_, (_, error))| wordings.insert((error.cause, error.wording())));
-        for (line, (_, RowError { cause, why })) in firsts.into_iter().chain(repeats) {
-            let question = questions.entry(*cause).or_insert_with(|| {
-                let remedies = [cause.repair(), skip.clone(), self.other_meaning(*cause)];
-                let remedies = remedies.into_iter().flatten().collect();
-                let has_one_wording = wordings.iter().filter(|(other, _)| other == cause).count() == 1;
-                Faults { remedies, has_one_cause: *cause != Cause::Other && has_one_wording, ..Faults::default() }
+            self.rows.iter().partition(|(_, (_, error))| wordings.insert((error.code, error.wording())));
+        for (line, (_, RowError { code, why, remedies })) in firsts.into_iter().chain(repeats) {
+            let question = questions.entry(*code).or_insert_with(|| {
+                let has_one_wording = wordings.iter().filter(|(other, _)| other == code).count() == 1;
+                let has_one_cause = !matches!(code, Code::BadRow | Code::Shortage) && has_one_wording;
+                Faults { has_one_cause, ..Faults::about_rows(*code, Vec::from_iter(code.repair())) }
             });
             question.add(*line, why.clone());
+            let roles = self.other_roles.iter().filter(|(lines, _)| lines.contains(line)).map(|(_, remedy)| remedy);
+            for remedy in roles.chain(remedies) {
+                if question.remedies.len() <= MAX_OWN_REMEDIES && !question.remedies.contains(remedy) {
+                    question.remedies.push(remedy.clone());
+                }
+            }
+        }
+        for (code, question) in &mut questions {
+            question.remedies.extend(skip.clone().into_iter().chain(self.other_meaning(*code)));
         }
         Faults::ask_all(questions.into_values())
     }
 
-    fn other_meaning(&self, cause: Cause) -> Option<Remedy> {
-        match cause {
-            Cause::Fraction | Cause::StockWords | Cause::NoQuantity => self.wrong_stock.clone(),
-            Cause::PriceWords | Cause::NoPrice => self.wrong_price.clone(),
-            Cause::UnknownStatus => self.wrong_status.clone(),
-            Cause::Identical => Cause::NoOwnKey.repair(),
-            Cause::ExtraCells | Cause::TooPrecise | Cause::NoOwnKey | Cause::Other => None,
+    fn other_meaning(&self, code: Code) -> Option<Remedy> {
+        match code {
+            Code::Fraction | Code::StockWords | Code::NoQuantity => self.wrong_stock.clone(),
+            Code::PriceWords | Code::NoPrice => self.wrong_price.clone(),
+            Code::UnknownStatus => self.wrong_status.clone(),
+            Code::Identical => Code::NoOwnKey.repair(),
+            _ => None,
         }
     }
 
-    /// A warning that counts the skipped rows and lists the first `most`. `None` if there are no bad rows.
-    pub fn warning(&self, most: usize) -> Option<String> {
-        let mut text = format!("{WARNING}rows with errors, skipped: {}", self.rows.len());
-        text.extend(
-            self.rows
-                .iter()
-                .take(most)
-                .map(|(line, (_, error))| format!("\n  line {}: {}", self.places.line(*line), error.why)),
-        );
-        (!self.rows.is_empty()).then_some(text)
+    /// Adds a warning that counts the skipped rows and lists the first `most`.
+    pub fn warn(&self, most: usize, notes: &mut Notes) {
+        for (line, (_, error)) in &self.rows {
+            notes.list(true, "rows with errors, skipped", *line, most, || error.why.clone());
+        }
     }
 
     /// Whether a file that begins with `start` is a list of bad rows, as [`BadRows::csv`] writes it.
@@ -189,6 +182,10 @@ impl BadRows {
         }
         (!self.rows.is_empty()).then(|| String::from_utf8_lossy(&csv).into_owned())
     }
+}
+
+pub(crate) fn skipping() -> Remedy {
+    Remedy::new("bad_rows", "skip", "to skip the rows with errors")
 }
 
 fn header(has_sheets: bool) -> Vec<u8> {

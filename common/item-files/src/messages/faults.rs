@@ -1,4 +1,8 @@
-//! Collects the errors of a file, to report the first ones with their lines.
+//! The errors of a file and the questions about it, as values: a code, the places in the file, and possible answers.
+//!
+//! No text here names an option or a control. A terminal words each answer as an option, and the page as a button.
+
+use serde::Serialize;
 
 use crate::Places;
 
@@ -15,13 +19,78 @@ pub struct Unreadable {
     pub why: String,
 }
 
-/// Import options that would resolve an error. They are offered to the user as one possible answer.
+/// What is wrong with a file, or unclear about it. The kinds of errors in rows are asked about in the order of this
+/// declaration.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Code {
+    /// The file is damaged, too large or of another kind, or it does not fit the chosen options.
+    #[default]
+    Unreadable,
+    Encoding,
+    Sheets,
+    Headings,
+    /// Too few columns have a meaning to identify or change any item.
+    NoMeanings,
+    /// It is unclear which column has a certain meaning.
+    Column,
+    Decimal,
+    Currency,
+    Location,
+    /// All rows have the same number of cells, which is more than the header has.
+    ExtraCells,
+    Fraction,
+    /// The quantity has words or signs, as in `> 10` or `12 pcs`.
+    StockWords,
+    NoQuantity,
+    TooPrecise,
+    /// The price is followed by words, as in `20.00 plus VAT`.
+    PriceWords,
+    NoPrice,
+    UnknownStatus,
+    LongTitle,
+    /// The rows of one item have different prices at different locations.
+    PricesDiffer,
+    /// The row repeats an earlier row exactly.
+    Identical,
+    /// The row has no key, or repeats the key of an earlier row.
+    NoOwnKey,
+    /// The row counts fewer units than are sold or held.
+    Shortage,
+    /// Any other error in a row. The user must correct the file, or skip the row.
+    BadRow,
+    /// The file matches existing items, and the user has not said what it is for.
+    Purpose,
+    /// A row would overwrite a change that was made since the export.
+    ChangedItem,
+    /// A row has the id of an item, but neither its SKU nor its title.
+    OtherItem,
+    /// It is unclear whether the quantities include units that are sold and not shipped.
+    CountUnclear,
+    /// The shelf has moved since the count sheet was made.
+    OutdatedCount,
+    /// It is unclear whether a delivery brings promised units.
+    Promised,
+    RepeatedDelivery,
+    /// A file that adds no items matches none either.
+    NoMatch,
+}
+
+/// One import option with its value. It is named as in the query of `/v1/items:preview`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Setting {
+    pub name: &'static str,
+    pub value: String,
+}
+
+/// One possible answer to a question.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remedy {
-    pub arguments: Vec<String>,
-    /// When these options are the right answer, such as `if the file has no prices`.
+    /// The options that give this answer. There is at least one.
+    pub settings: Vec<Setting>,
+    /// When this is the right answer, such as `if the file has no prices`.
     pub condition: String,
-    /// If `arguments` choose a column of the file: the first values in that column.
+    /// If the answer chooses a column of the file: the first values in that column.
     pub examples: Vec<String>,
     /// Whether the file's content supports this answer well enough to put it into a suggested command without asking
     /// the user.
@@ -29,9 +98,21 @@ pub struct Remedy {
 }
 
 impl Remedy {
-    pub fn new(option: &str, value: impl Into<String>, condition: impl Into<String>) -> Self {
-        let arguments = vec![option.to_owned(), value.into()];
-        Self { arguments, condition: condition.into(), examples: Vec::new(), is_suggested: false }
+    pub fn new(name: &'static str, value: impl Into<String>, condition: impl Into<String>) -> Self {
+        let settings = vec![Setting { name, value: value.into() }];
+        Self { settings, condition: condition.into(), examples: Vec::new(), is_suggested: false }
+    }
+
+    /// Adds a further option that belongs to this answer.
+    #[must_use]
+    pub fn and(mut self, name: &'static str, value: impl Into<String>) -> Self {
+        self.settings.push(Setting { name, value: value.into() });
+        self
+    }
+
+    /// The answer's first option.
+    pub fn setting(&self) -> &Setting {
+        &self.settings[0]
     }
 
     #[must_use]
@@ -43,24 +124,20 @@ impl Remedy {
 /// The errors of a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Faults {
+    pub code: Code,
     /// The first errors: line and message.
     pub first: Vec<(u64, String)>,
     /// Number of rows with errors.
     pub count: u64,
     /// Whether all errors have the same cause, so that the first can represent the rest although their messages differ.
     pub has_one_cause: bool,
-    /// Whether reading stopped before the end of the file.
-    pub cut_short: bool,
     /// The answers to choose from, if the file may be valid and only the user can decide how to read it. A suggested
     /// answer comes first.
     pub remedies: Vec<Remedy>,
     /// Other questions about the file, which are independent of the answer to this question.
     pub further: Vec<Faults>,
-    /// Set if the error is resolved by setting the store's currency: the file's currency code, or an empty text if the
-    /// file does not name one.
+    /// With [`Code::Currency`]: the code of the file's currency, if it names one.
     pub needed_currency: Option<&'static str>,
-    /// Whether too few columns have a meaning to identify or change any item, so that the user must give some.
-    pub lacks_meanings: bool,
 }
 
 impl From<Unreadable> for Faults {
@@ -71,8 +148,35 @@ impl From<Unreadable> for Faults {
 
 impl Faults {
     /// A question to the user, with its possible answers.
-    pub fn question(line: u64, why: String, remedies: Vec<Remedy>) -> Self {
-        Self { remedies, ..Unreadable { line, why }.into() }
+    pub fn question(code: Code, line: u64, why: String, remedies: Vec<Remedy>) -> Self {
+        Self { code, remedies, ..Unreadable { line, why }.into() }
+    }
+
+    /// A question that concerns no row yet. It is asked only once [`Faults::add`] has given it one.
+    pub fn about_rows(code: Code, remedies: Vec<Remedy>) -> Self {
+        Self { code, remedies, ..Self::default() }
+    }
+
+    /// Adds the questions about a later chunk of the file. The same question is asked once for all chunks.
+    pub fn absorb(&mut self, mut later: Self) {
+        let further = std::mem::take(&mut later.further);
+        for question in [later].into_iter().chain(further) {
+            let known = match self.further.iter().position(|known| known.code == question.code) {
+                _ if self.code == question.code => &mut *self,
+                Some(at) => &mut self.further[at],
+                None => {
+                    self.further.push(question);
+                    continue;
+                }
+            };
+            // Each chunk has the header, and so repeats a question about it.
+            if known.first != question.first {
+                known.count += question.count;
+                known.has_one_cause &= question.has_one_cause;
+                known.first.extend(question.first);
+                known.first.truncate(TOLD);
+            }
+        }
     }
 
     /// Succeeds if none of `questions` has an error. Otherwise fails with the first that has, with the rest as its
@@ -87,14 +191,6 @@ impl Faults {
         if self.first.len() < TOLD {
             self.first.push((line, why));
         }
-    }
-
-    /// Adds the error that stopped the reader.
-    #[must_use]
-    pub fn unreadable(mut self, at: Unreadable) -> Self {
-        self.add(at.line, at.why);
-        self.cut_short = true;
-        self
     }
 
     /// Formats the listed errors as `file:line: message`, one per line, followed by a count of the unlisted ones. An
@@ -122,9 +218,6 @@ impl Faults {
         }
         if unlisted > 0 {
             lines.push(format!("... and {unlisted} more"));
-        }
-        if self.cut_short {
-            lines.push("the rest of the file was not checked".to_owned());
         }
         lines.extend(self.further.iter().map(|other| other.lines_in(file, places)));
         lines.join("\n")

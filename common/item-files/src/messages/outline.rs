@@ -2,7 +2,7 @@
 
 use crate::{
     Places,
-    messages::{escaping::escaped, summary::first_values},
+    messages::{escaping::escaped, examples::first_values},
     reading::table::Line,
 };
 
@@ -44,6 +44,8 @@ pub struct OutlineColumn {
     pub examples: Vec<String>,
     /// Empty if the column is skipped.
     pub meanings: Vec<String>,
+    /// If several sheets are read: those in which the column has values.
+    pub sheets: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -93,12 +95,18 @@ impl Outline {
 }
 
 impl OutlineColumn {
-    pub(crate) fn all(names: &[String], lines: &[Line]) -> Vec<Self> {
+    /// Whether both columns can have the same meaning, because no sheet has values in both.
+    pub fn is_apart_from(&self, other: &Self) -> bool {
+        !self.sheets.is_empty() && self.sheets.iter().all(|sheet| !other.sheets.contains(sheet))
+    }
+
+    pub(crate) fn all(names: &[String], lines: &[Line], places: &Places) -> Vec<Self> {
         let column = |at: usize| Self {
             name: names[at].clone(),
             key: key_of(names, at),
             examples: first_values(lines, at).into_iter().map(start_of).collect(),
             meanings: Vec::new(),
+            sheets: sheets_with(at, lines, places).into_iter().map(Into::into).collect(),
         };
         (0..names.len()).map(column).collect()
     }
@@ -120,6 +128,14 @@ pub(crate) fn key_of(names: &[String], column: usize) -> String {
     } else {
         (column + 1).to_string()
     }
+}
+
+/// The sheets in which a column has values. Empty unless several sheets are read.
+pub(crate) fn sheets_with<'a>(column: usize, lines: &[Line], places: &'a Places) -> Vec<&'a str> {
+    let filled = lines.iter().take_while(|_| !places.is_empty()).filter(|line| !line.text(column).is_empty());
+    let mut sheets: Vec<_> = filled.filter_map(|line| places.split(line.number).0).collect();
+    sheets.dedup();
+    sheets
 }
 
 fn start_of(text: &str) -> String {

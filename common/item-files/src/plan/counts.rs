@@ -1,10 +1,10 @@
 //! Decides which quantities in a file become stock counts of existing items.
 
-use catalog_model::v2::{LocationCode, MAIN};
+use catalog_model::v2::{LocationCode, LocationStock, MAIN};
 
 use crate::{
-    Entries, Entry, Faults, Remedy, ShelfMoves, StoredItem,
-    messages::notes::Notes,
+    Code, Entries, Entry, Faults, Notes, Options, Remedy, ShelfMoves, StoredItem,
+    messages::bad_rows::RowError,
     plan::shelf_moves::{REVISION_COLUMN, write_revision},
 };
 
@@ -52,18 +52,25 @@ pub(super) struct Counter {
 impl Counter {
     pub fn new(file: &mut Entries, sets_stock: bool) -> Self {
         let moves = std::mem::take(&mut file.moves);
-        let Entries { is_shelf, is_without_committed, is_own_format, accepts_shortage, ends_holds, .. } = *file;
+        let Entries { is_shelf, is_without_committed, is_own_format, .. } = *file;
+        let Options { accepts_shortage, ends_holds, .. } = file.options;
         let is_clear = is_shelf || is_without_committed;
         Self { sets_stock, is_shelf, is_clear, is_own_format, accepts_shortage, ends_holds, moves, ..Self::default() }
     }
 
-    /// Fails if rows of a count sheet are outdated. Otherwise returns the question whether the quantities include sold,
-    /// unshipped units, if it must be answered.
-    pub fn finish(self) -> Result<Option<Faults>, Faults> {
-        if self.outdated.count > 0 { Err(self.outdated) } else { Ok(self.unclear) }
+    /// The outdated rows of a count sheet, and the question whether the quantities include sold, unshipped units.
+    pub fn questions(self) -> impl Iterator<Item = Faults> {
+        [Faults { code: Code::OutdatedCount, ..self.outdated }].into_iter().chain(self.unclear)
     }
 
-    pub fn count<'a>(&mut self, entry: &Entry, before: &'a StoredItem, notes: &mut Notes) -> Vec<Count<'a>> {
+    /// The counts that a row needs. Fails if the store would refuse them.
+    pub fn count<'a>(
+        &mut self,
+        entry: &Entry,
+        before: &'a StoredItem,
+        notes: &mut Notes,
+    ) -> Result<Vec<Count<'a>>, RowError> {
+        self.check_tracking(entry, before)?;
         let line = entry.line;
         if entry.on_hand.is_none()
             && entry.in_stock == Some(before.units(None, false) == 0 && !before.profile.untracked)
@@ -89,9 +96,10 @@ impl Counter {
         let differs = |count: &Count<'_>| count.on_hand != count.stored;
         if !self.sets_stock {
             if counts.iter().any(differs) {
-                notes.warn_of("existing items that keep their stock, although the file has another quantity (--stock set takes the file's)", line, &before.title);
+                let what = "existing items that keep their stock, although the file has another quantity";
+                notes.warn_of(what, line, &before.title).offer("stock", "set", "if the quantities are a count");
             }
-            return Vec::new();
+            return Ok(Vec::new());
         }
         let is_needed = |count: &Count<'_>| differs(count) || starts_tracking;
         // Ask even if the number is unchanged, because as a shelf count it would mean different stock. Only in the
@@ -105,47 +113,55 @@ impl Counter {
         if !counts.is_empty() && before.profile.untracked && !starts_tracking {
             notes.warn("counted items that stay untracked, so they never run out", line);
         }
-        counts
+        counts.iter().try_for_each(|count| self.check(count))?;
+        Ok(counts)
     }
 
-    /// The error message if the row turns tracking on without a count of each location that has units of the item. The
+    /// Fails if the row turns tracking on without a count of each location that has units of the item. The
     /// sales of an untracked item do not lower its stock, so the stored figures would offer sold units.
-    pub fn missing_count(&self, entry: &Entry, item: &StoredItem) -> Option<String> {
+    fn check_tracking(&self, entry: &Entry, item: &StoredItem) -> Result<(), RowError> {
         if !starts_tracking(entry, item) {
-            return None;
+            return Ok(());
         }
         let is_counted = |code: &str| entry.stock().any(|(location, _)| location.as_deref().unwrap_or(MAIN) == code);
         let uncounted = item.stock(None).into_iter().find(|there| {
             let units = there.available + there.held + there.committed + there.owed;
             units + item.unsold_units(Some(&there.location)) > 0 && !is_counted(&there.location)
         });
-        let step = match uncounted {
-            _ if entry.on_hand.is_none() => "give the row a quantity".to_owned(),
-            _ if !self.sets_stock => "add --stock set".to_owned(),
-            Some(there) => format!("give its quantity at {} too", there.location),
-            None => return None,
+        let error = |step: &str| RowError::from(format!("the row turns tracking on, which needs a count: {step}"));
+        let error = match uncounted {
+            _ if entry.on_hand.is_none() => error("give the row a quantity"),
+            _ if !self.sets_stock => {
+                error("set the stock too").or(Remedy::new("stock", "set", "if the quantities are a count"))
+            }
+            Some(there) => error(&format!("give its quantity at {} too", there.location)),
+            None => return Ok(()),
         };
-        Some(format!(
-            "the row turns tracking on, which needs a count: {step}, or leave tracking off with --column tracked="
-        ))
+        Err(error.or(Remedy::new("column", "tracked=", "to leave tracking off")))
     }
 
-    /// The error message if the store would refuse these counts, because they are lower than the sold or held units.
-    pub fn shortage(&self, counts: &[Count<'_>]) -> Option<String> {
-        if self.accepts_shortage {
-            return None;
+    /// Fails if the store would refuse a count: it lacks a location, or is lower than the sold or held units.
+    fn check(&self, Count { before, on_hand, location, .. }: &Count<'_>) -> Result<(), RowError> {
+        let has_units = |there: &&LocationStock| there.available + there.held + there.committed > 0;
+        let elsewhere = before.locations.iter().filter(has_units).find(|there| *there.location != *MAIN);
+        if let Some(there) = elsewhere.filter(|_| location.is_none()) {
+            let why = format!("the item has units at {}, so say which location was counted", there.location);
+            let into = |code: &str| Remedy::new("into", code, format!("if {code} was counted"));
+            return Err(RowError::from(why).or(into(MAIN)).or(into(&there.location)));
         }
-        counts.iter().find_map(|Count { before, on_hand, location, .. }| {
-            let there = before.stock(Some(location.as_deref().unwrap_or(MAIN))).pop()?;
-            let (sold, absent) = if self.is_shelf { (there.committed, there.promised + there.owed) } else { (0, 0) };
-            let needed = (sold + if self.ends_holds { 0 } else { there.held }).saturating_sub(absent);
-            (*on_hand < needed).then(|| {
-                format!(
-                    "{on_hand} counted, but {needed} sold or held, so the old stock stays on sale: count again, or record the \
-                     missing units as owed with --accept-shortage"
-                )
-            })
-        })
+        let Some(there) = before.stock(Some(location.as_deref().unwrap_or(MAIN))).pop() else { return Ok(()) };
+        let (sold, absent) = if self.is_shelf { (there.committed, there.promised + there.owed) } else { (0, 0) };
+        let needed = (sold + if self.ends_holds { 0 } else { there.held }).saturating_sub(absent);
+        if self.accepts_shortage || *on_hand >= needed {
+            return Ok(());
+        }
+        let mut error = Code::Shortage.with(format!(
+            "{on_hand} counted, but {needed} sold or held, so the store refuses the count and the old stock stays on sale"
+        ));
+        if *on_hand >= sold.saturating_sub(absent) {
+            error = error.or(Remedy::new("end_holds", "true", "to end the newest holds"));
+        }
+        Err(error.or(Remedy::new("accept_shortage", "true", "to record the missing units as owed")))
     }
 
     /// Whether the shelf has not moved since the count sheet was made. An outdated row is not applied, because it would
@@ -190,11 +206,16 @@ fn starts_tracking(entry: &Entry, item: &StoredItem) -> bool {
 
 fn question(count: &Count<'_>) -> Faults {
     let why = format!(
-        "item {} has {} sold and not shipped: say with --count whether the quantities include such units",
+        "item {} has {} sold and not shipped: say whether the quantities include such units",
         count.before.item_number,
         count.committed()
     );
     let remedies =
         [("on-shelf", "if everything on the shelf was counted"), ("without-committed", "if sold units were left out")];
-    Faults::question(count.line, why, remedies.map(|(kind, condition)| Remedy::new("--count", kind, condition)).into())
+    Faults::question(
+        Code::CountUnclear,
+        count.line,
+        why,
+        remedies.map(|(kind, condition)| Remedy::new("count", kind, condition)).into(),
+    )
 }

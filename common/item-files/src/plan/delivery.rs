@@ -10,8 +10,8 @@ use super::{
     keys::{Claims, Index},
 };
 use crate::{
-    Entries, Entry, Faults, Remedy, StoredItem,
-    messages::{escaping::shown, notes::Notes},
+    Code, Entries, Entry, Faults, Remedy, StoredItem,
+    messages::{bad_rows::RowError, escaping::shown, notes::Notes},
 };
 
 /// The units of an item that have arrived at a location.
@@ -62,9 +62,12 @@ impl<'a> Plan<'a> {
             let key = shown(entry.key().map(|(_, key)| key).as_deref().or(entry.barcode()).unwrap_or_default());
             match entry.barcode().and_then(|barcode| barcodes.get(barcode)).map(Vec::as_slice) {
                 Some([item]) => Ok(*item),
-                Some(_) => Err(format!("several items have the barcode of \"{key}\": give the row your own SKU")),
+                Some(_) => {
+                    Err(format!("several items have the barcode of \"{key}\": give the row your own SKU").into())
+                }
                 None => {
-                    Err(format!("no item has the key \"{key}\": add the product first, or give the row your own SKU"))
+                    Err(format!("no item has the key \"{key}\": add the product first, or give the row your own SKU")
+                        .into())
                 }
             }
         };
@@ -77,9 +80,8 @@ impl<'a> Plan<'a> {
             };
             let title = shown(&item.title);
             let other = shown(&other.title);
-            Err(format!(
-                "the key is that of \"{title}\", but the barcode that of \"{other}\": match by barcodes with --column sku="
-            ))
+            let why = format!("the key is that of \"{title}\", but the barcode that of \"{other}\"");
+            Err(RowError::from(why).or(Remedy::new("column", "sku=", "to match the rows by their barcodes")))
         };
         let mut receipts = BTreeMap::new();
         for entry in file.entries.iter().filter(|entry| parts(entry).next().is_some()) {
@@ -105,10 +107,10 @@ impl<'a> Plan<'a> {
         }
         plan.bad_rows.check(!receipts.is_empty())?;
         if receipts.is_empty() {
-            let why = "no row has any units: name the column of the delivered units with --column quantity=COLUMN";
-            return Err(Faults::question(1, why.to_owned(), Vec::new()));
+            let why = "no row has any units: give the column of the delivered units the meaning quantity";
+            return Err(Faults::question(Code::NoMeanings, 1, why.to_owned(), Vec::new()));
         }
-        let mut promised = Faults::default();
+        let mut promised = Faults::about_rows(Code::Promised, Vec::new());
         for Receipt { line, item, location, arrived, .. } in receipts.values_mut() {
             if item.profile.untracked {
                 notes.warn_of("delivered items that are not tracked, so they never run out", *line, &item.title);
@@ -121,12 +123,12 @@ impl<'a> Plan<'a> {
             }
         }
         promised.remedies = vec![
-            Remedy::new("--arrived", "yes", "if the promised units are in this delivery"),
-            Remedy::new("--arrived", "no", "if they are still to come"),
+            Remedy::new("arrived", "yes", "if the promised units are in this delivery"),
+            Remedy::new("arrived", "no", "if they are still to come"),
         ];
         Faults::ask_all([promised])?;
         plan.receipts = receipts.into_values().collect();
-        plan.notes = notes.sentences(plan.places()).collect();
+        plan.notes = notes;
         Ok(plan)
     }
 }

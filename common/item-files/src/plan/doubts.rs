@@ -1,119 +1,140 @@
-//! Finds the rows whose default interpretation may not be what the user wants: an empty stock cell, a price of 0, and a
-//! row of an outdated export.
+//! Finds the rows that may not mean what they say once they are compared with the store: a price of 0, a row of an
+//! outdated export, a row about another shop's item, and prices that are missing or far too low.
 
-use std::collections::HashSet;
+use super::{keys::Matched, kits, update};
+use crate::{ChangedItems, Code, Entries, Faults, Notes, Remedy, StoredItem, messages::escaping::shown};
 
-use crate::{
-    BlankStock, ChangedItems, Entries, Entry, Faults, Remedy, StoredItem,
-    messages::{escaping::shown, notes::Notes},
-};
+/// A price list is in doubt if it takes at least a quarter off most prices, and off at least this many.
+const MIN_DEEP_CUTS: usize = 10;
 
-/// The warning for rows that would restore an item's earlier price, in an export without the column `exported_state`.
-pub const REVERTED_PRICES: &str =
-    "rows that set a price back to an earlier one, as an outdated export does (--changed-items keep leaves them out)";
-
-pub(super) struct Doubts {
-    blank_stock: Option<BlankStock>,
-    changed_items: Option<ChangedItems>,
-    former_prices: HashSet<(u64, u64)>,
-    asks_about_zero: bool,
-    is_own_format: bool,
-    blank: Faults,
-    free: Faults,
+pub(super) struct Doubts<'a> {
+    file: &'a Entries,
     changed: Faults,
+    other_items: Faults,
+    prices: Option<Faults>,
 }
 
-impl Doubts {
-    pub fn new(file: &mut Entries) -> Self {
-        Self {
-            blank_stock: file.options.blank_stock,
-            changed_items: file.options.changed_items,
-            former_prices: std::mem::take(&mut file.former_prices),
-            asks_about_zero: file.options.zero_price.is_none(),
-            is_own_format: file.is_own_format,
-            blank: Faults { has_one_cause: true, ..Faults::default() },
-            free: Faults { has_one_cause: true, ..Faults::default() },
-            changed: Faults::default(),
-        }
+impl<'a> Doubts<'a> {
+    pub fn new(file: &'a Entries) -> Self {
+        let keep = Remedy::new("changed_items", "keep", "to leave these items as they are now");
+        let overwrite = Remedy::new("changed_items", "overwrite", "to give them the values of the file");
+        let answers = vec![keep, overwrite];
+        let other_items = Faults::about_rows(Code::OtherItem, answers.clone());
+        Self { file, changed: Faults::about_rows(Code::ChangedItem, answers), other_items, prices: None }
     }
 
-    /// Applies `--blank-stock` to a new item whose stock cell is empty, or records a question if the option was not
-    /// given.
-    pub fn settle_stock(&mut self, entry: &mut Entry) {
-        match self.blank_stock {
-            Some(BlankStock::Zero) if entry.is_stock_blank => entry.on_hand = Some(0),
-            None if entry.is_stock_blank => {
-                let why =
-                    format!("the stock of \"{}\" is empty, which may mean none or unlimited", shown(entry.label()));
-                self.blank.add(entry.line, why);
-            }
-            _ => {}
-        }
-    }
-
-    /// Records a question if the row would put an item on sale at a price of 0, unless the item is already on sale for
-    /// free. In the store's own format, a 0 is in doubt only if the export may have written it for an item without a
-    /// price.
-    pub fn check_price(&mut self, entry: &Entry, item: Option<&StoredItem>, notes: &mut Notes) {
-        if self.is_own_format && !item.is_some_and(StoredItem::may_be_unpriced) {
+    /// Takes a price of 0 for a missing price, unless the user has decided or the item is on sale for free already. In
+    /// the store's own format, 0 is a price, except that an export also writes it for an item that never had one.
+    pub fn settle_zero_price(&self, (entry, item): &mut Matched<'_>, notes: &mut Notes) {
+        let is_free = match item {
+            _ if self.file.is_own_format => !item.is_some_and(StoredItem::may_be_unpriced),
+            Some(item) => item.cost == 0 && !item.profile.off_sale,
+            None => false,
+        };
+        if entry.cost != Some(0) || self.file.options.zero_price.is_some() || is_free {
             return;
         }
-        let was_on_sale = item.is_none_or(|item| !item.profile.off_sale);
-        let was_free = item.is_some_and(|item| item.cost == 0) && was_on_sale;
-        if self.asks_about_zero && entry.cost == Some(0) && entry.profile.on_sale.unwrap_or(was_on_sale) && !was_free {
-            let title = item.map_or(entry.label(), |item| &item.title);
-            if self.is_own_format {
-                notes.warn_of("items that go on sale at a price of 0, which are free", entry.line, title);
-            }
-            self.free
-                .add(entry.line, format!("the price of \"{}\" is 0, which may mean free or unknown", shown(title)));
+        entry.cost = None;
+        let would_sell = entry.profile.on_sale.unwrap_or(item.is_none_or(|item| !item.profile.off_sale));
+        let title = item.map_or(entry.label(), |item| &item.title);
+        if self.file.is_partial {
+            let note = notes.warn_of("rows with a price of 0, whose items keep their price", entry.line, title);
+            note.offer("zero_price", "free", "if items with a price of 0 are free");
+        } else if would_sell {
+            let note = notes.warn_of("rows with a price of 0, not on sale", entry.line, title);
+            note.offer("zero_price", "free", "if items with a price of 0 are free");
+            entry.profile.on_sale = Some(false);
         }
     }
 
-    /// Whether it is possible to detect that this row is outdated, from its `exported_state` or from the journal's
-    /// earlier prices.
-    pub fn may_concern(&self, entry: &Entry) -> bool {
-        entry.exported_state.is_some() || !self.former_prices.is_empty()
-    }
-
-    /// Whether a row that differs from its item is allowed to change it. An outdated row follows `--changed-items`.
-    /// Without that option, it is allowed with a warning and a question.
-    pub fn may_change(&mut self, entry: &Entry, item: &StoredItem, notes: &mut Notes) -> bool {
-        let is_outdated = entry.exported_state.as_deref().is_some_and(|state| state != item.state());
-        let is_reverted =
-            entry.cost.is_some_and(|cost| cost != item.cost && self.former_prices.contains(&(item.item_number, cost)));
-        let (warning, why) = match self.changed_items {
-            _ if !is_outdated && !is_reverted => return true,
-            Some(ChangedItems::Overwrite) => return true,
-            Some(ChangedItems::Keep) => {
-                let warning = "rows that were left out, because their items have changed since the export";
-                notes.warn_of(warning, entry.line, &item.title);
-                return false;
+    /// Whether to leave out a row that has the id or number of an item, but neither its SKU nor its title. Each shop
+    /// counts its ids from 1, so the row may be about another shop's item.
+    pub fn is_other_item(&mut self, (entry, item): &Matched<'_>, notes: &mut Notes) -> bool {
+        let Some(item) = item else { return false };
+        let differs =
+            |own: Option<&str>, stored: Option<&str>| own.zip(stored).is_some_and(|(own, stored)| own != stored);
+        if !differs(entry.sku(), item.profile.sku.as_deref()) || !differs(entry.title.as_deref(), Some(&item.title)) {
+            return false;
+        }
+        // An unchanged state proves that the row was exported from this item, and then edited.
+        if entry.exported_state.as_deref().is_some_and(|state| state == item.state()) {
+            return false;
+        }
+        if self.file.options.changed_items.is_none() {
+            if self.other_items.count == 0 {
+                let key = if entry.item_number.is_some() { "item_number=" } else { "source_id=" };
+                let by_sku = Remedy::new("column", key, "if the file is of another shop or system: match by SKU");
+                self.other_items.remedies.insert(0, by_sku);
             }
-            None if is_outdated => (
-                "rows that overwrite a change made since the export (--changed-items keep leaves them out)",
-                "has changed since the export, and this row would overwrite that",
-            ),
-            None => (REVERTED_PRICES, "would get an earlier price back, so it may have changed since the export"),
-        };
-        notes.warn_of(warning, entry.line, &item.title);
-        self.changed.add(entry.line, format!("\"{}\" {why}", shown(&item.title)));
-        true
+            let why = format!(
+                "\"{}\" has the id of item {} (\"{}\"), but another SKU and another title",
+                shown(entry.label()),
+                item.item_number,
+                shown(&item.title)
+            );
+            self.other_items.add(entry.line, why);
+        }
+        self.leaves_out(
+            "rows that were left out, because their items have another SKU and title",
+            entry.line,
+            item,
+            notes,
+        )
     }
 
-    pub fn questions(mut self) -> impl Iterator<Item = Faults> {
-        self.blank.remedies = vec![
-            Remedy::new("--blank-stock", "zero", "if these items are sold out"),
-            Remedy::new("--blank-stock", "untracked", "if these items never run out"),
-        ];
-        self.free.remedies = vec![
-            Remedy::new("--zero-price", "missing", "if these items have no price yet"),
-            Remedy::new("--zero-price", "free", "if these items are free"),
-        ];
-        self.changed.remedies = vec![
-            Remedy::new("--changed-items", "keep", "to leave these items as they are now"),
-            Remedy::new("--changed-items", "overwrite", "to give them the values of the file"),
-        ];
-        [self.blank, self.free, self.changed].into_iter().filter(|question| question.count > 0)
+    /// Whether to leave out a row that would overwrite a change made since the export. That shows in its
+    /// `exported_state`, or else in a price that its item had earlier.
+    pub fn is_outdated(&mut self, (entry, item): &Matched<'_>, notes: &mut Notes) -> bool {
+        let Some(item) = item else { return false };
+        let is_reverted = |cost| cost != item.cost && self.file.former_prices.contains(&(item.item_number, cost));
+        let differs = || kits::differ(entry, item) || update(entry.clone(), item, &mut Notes::default()).is_some();
+        let why = match entry.exported_state.as_deref() {
+            Some(state) if differs() && state != item.state() => {
+                "has changed since the export, and this row would overwrite that"
+            }
+            _ if entry.cost.is_some_and(is_reverted) => {
+                "would get an earlier price back, so it may have changed since the export"
+            }
+            _ => return false,
+        };
+        if self.file.options.changed_items.is_none() {
+            self.changed.add(entry.line, format!("\"{}\" {why}", shown(&item.title)));
+        }
+        self.leaves_out(
+            "rows that were left out, because their items have changed since the export",
+            entry.line,
+            item,
+            notes,
+        )
+    }
+
+    /// Follows the user's answer about changed items. Until there is one, the row is left out, so that it raises no
+    /// further questions.
+    fn leaves_out(&self, warning: &'static str, line: u64, item: &StoredItem, notes: &mut Notes) -> bool {
+        let is_left_out = self.file.options.changed_items != Some(ChangedItems::Overwrite);
+        if is_left_out {
+            notes.warn_of(warning, line, &item.title);
+        }
+        is_left_out
+    }
+
+    /// Asks for the price column if a new item has no price, or if most prices fall as they would with a trade list.
+    pub fn check_prices(&mut self, rows: &[Matched<'_>]) {
+        let answers = &self.file.answers;
+        if rows.iter().any(|(entry, item)| item.is_none() && entry.cost.is_none()) {
+            self.prices.clone_from(&answers.missing_prices);
+        }
+        let prices = rows.iter().filter_map(|(entry, item)| Some(((*item)?.cost, entry.cost?)));
+        let cuts = prices.clone().filter(|(before, after)| *before > 0 && after * 4 <= before * 3).count();
+        let all = prices.count();
+        if cuts >= MIN_DEEP_CUTS && cuts * 2 > all && !answers.deep_cuts.is_empty() {
+            let why =
+                format!("{cuts} of {all} prices would fall by a quarter or more, so they may be what the shop pays");
+            self.prices = Some(Faults::question(Code::Column, 1, why, answers.deep_cuts.clone()));
+        }
+    }
+
+    pub fn questions(self) -> impl Iterator<Item = Faults> {
+        [self.other_items, self.changed].into_iter().chain(self.prices)
     }
 }

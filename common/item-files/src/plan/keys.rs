@@ -6,13 +6,13 @@ use std::{
     sync::Arc,
 };
 
-use catalog_model::{Existing, v2::ProfilePatch};
+use catalog_model::v2::ProfilePatch;
 
 use super::{Plan, Step, unchanged};
 use crate::{
     BadRows, Entry, Faults, Remedy, StoredItem,
     entries::values::is_blank,
-    messages::{escaping::shown, notes::Notes},
+    messages::{bad_rows::RowError, escaping::shown, notes::Notes},
 };
 
 /// An entry, and the existing item that it matches, if any.
@@ -55,15 +55,15 @@ pub fn find_items<'a>(entries: &[Entry], store: &'a [StoredItem]) -> Result<(Vec
     let claims = Claims::of(entries.iter());
     let mut found = Vec::new();
     let mut unknown = Vec::new();
-    let mut faults = Faults::default();
+    let mut bad_rows = BadRows::default();
     for entry in entries {
         match index.find(entry, &claims, true) {
             Ok(Some(item)) => found.push(item),
             Ok(None) => unknown.push((entry.line, entry.key().unwrap_or_default().1)),
-            Err(why) => faults.add(entry.line, why),
+            Err(why) => bad_rows.add(entry.line, entry.label(), why),
         }
     }
-    if faults.count > 0 { Err(faults) } else { Ok((found, unknown)) }
+    bad_rows.check(false).map(|()| (found, unknown))
 }
 
 impl<'a> Index<'a> {
@@ -85,11 +85,10 @@ impl<'a> Index<'a> {
         entries: Vec<Entry>,
         skipped: &[Entry],
         is_partial: bool,
-        existing: Existing,
+
         notes: &mut Notes,
         bad_rows: &mut BadRows,
     ) -> Result<Vec<Matched<'a>>, Faults> {
-        let mut faults = Faults::default();
         let mut lines = HashMap::new();
         let mut rows = Vec::with_capacity(entries.len());
         let claims = Claims::of(entries.iter().chain(skipped));
@@ -107,35 +106,28 @@ impl<'a> Index<'a> {
                 }
                 _ => {}
             }
-            let fault = match item.as_ref().map(|item| item.map(|item| item.item_number)) {
-                Err(why) => Some(why.clone()),
-                Ok(Some(n)) if existing == Existing::Refuse => {
-                    let why = format!("item {n} is there already: add --existing update or --existing keep");
-                    faults.add(entry.line, why);
-                    None
+            let checked = item.and_then(|item| match item.map(|item| item.item_number) {
+                Some(number) => match lines.insert(number, entry.line) {
+                    Some(first) => {
+                        Err(format!("duplicate item {number}, first on line {}", bad_rows.places.line(first)).into())
+                    }
+                    None => Ok(item),
+                },
+                None if !is_partial && entry.title.is_none() => {
+                    Err("the row has no title, and no item has its key".to_owned().into())
                 }
-                Ok(Some(n)) => lines
-                    .insert(n, entry.line)
-                    .map(|first| format!("duplicate item {n}, first on line {}", bad_rows.places.line(first))),
-                Ok(None) => (!is_partial && entry.title.is_none())
-                    .then(|| "the row has no title, and no item has its key".to_owned()),
-            };
-            match fault {
-                Some(why) => bad_rows.add(entry.line, entry.label(), why),
-                None => rows.push((entry, item.unwrap_or_default())),
+                None => Ok(None),
+            });
+            match checked {
+                Ok(item) => rows.push((entry, item)),
+                Err(why) => bad_rows.add(entry.line, entry.label(), why),
             }
         }
         rows.retain(|(entry, item)| {
             let last_line = item.and_then(|item| lines.get(&item.item_number));
             !bad_rows.skips_too(entry.line, entry.label(), last_line.filter(|line| **line != entry.line))
         });
-        bad_rows.check(!rows.is_empty())?;
-        faults.has_one_cause = true;
-        faults.remedies = vec![
-            Remedy::new("--existing", "keep", "to add only the new items"),
-            Remedy::new("--existing", "update", "to give existing items the file's titles and prices"),
-        ];
-        if faults.count > 0 { Err(faults) } else { Ok(rows) }
+        bad_rows.check(!rows.is_empty()).map(|()| rows)
     }
 
     /// Finds the item with this SKU. Files lose the spaces around a SKU, so an item whose SKU has such spaces matches
@@ -149,7 +141,7 @@ impl<'a> Index<'a> {
         })
     }
 
-    pub fn find(&self, entry: &Entry, claims: &Claims, is_partial: bool) -> Result<Option<&'a StoredItem>, String> {
+    pub fn find(&self, entry: &Entry, claims: &Claims, is_partial: bool) -> Result<Option<&'a StoredItem>, RowError> {
         let by_id = entry.source_id().and_then(|id| self.source_ids.get(id).copied());
         let by_sku = entry.sku().and_then(|sku| self.with_sku(sku, claims));
         // A row with an unknown source id may still match an item by SKU. Adding it as a new item would duplicate the
@@ -173,10 +165,8 @@ impl<'a> Index<'a> {
         };
         let is_other = |other: &&StoredItem| item.is_none_or(|item| item.item_number != other.item_number);
         if let Some(owner) = by_id.filter(is_other) {
-            return Err(format!(
-                "its source_id belongs to item {}: correct the row, or skip the numbers with --column item_number=",
-                owner.item_number
-            ));
+            let why = format!("its source_id belongs to item {}: correct the row", owner.item_number);
+            return Err(RowError::from(why).or(Remedy::new("column", "item_number=", "to skip the item numbers")));
         }
         // Detect renumbered rows. Ids that merely count the rows shift when a row is inserted, and then a row's SKU and
         // title belong to a different item than its id.
@@ -185,15 +175,19 @@ impl<'a> Index<'a> {
             && item.profile.sku.is_some()
             && entry.title.as_deref().is_none_or(|title| title == owner.title && title != item.title)
         {
-            let column = if entry.item_number.is_some() { "item_number" } else { "source_id" };
-            return Err(format!(
-                "the key is that of item {} ({}), but the SKU is that of item {} ({}): if the rows were renumbered, match them by \
-                 SKU with --column {column}=",
+            let column = if entry.item_number.is_some() { "item_number=" } else { "source_id=" };
+            let why = format!(
+                "the key is that of item {} ({}), but the SKU is that of item {} ({})",
                 item.item_number,
                 shown(&item.title),
                 owner.item_number,
                 shown(&owner.title)
-            ));
+            );
+            return Err(RowError::from(why).or(Remedy::new(
+                "column",
+                column,
+                "if the rows were renumbered: match them by SKU",
+            )));
         }
         Ok(item)
     }

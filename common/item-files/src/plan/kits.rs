@@ -13,13 +13,13 @@ use catalog_model::{
 
 use super::{Plan, Step, keys::Matched};
 use crate::{
-    Entry, Faults, StoredItem, WARNING,
+    Entry, Faults, StoredItem,
     entries::parts::{name_of, sets_parts},
     messages::{escaping::shown, notes::Notes},
 };
 
 /// The warning about rows that give a kit a quantity.
-pub const KIT_QUANTITIES: &str = "quantities of kits, skipped because a kit has only the stock of its parts";
+pub(crate) const KIT_QUANTITIES: &str = "quantities of kits, skipped because a kit has only the stock of its parts";
 const DISSOLVED: &str =
     "kits without parts in the file, which become ordinary items with 0 units (count them afterwards)";
 
@@ -87,8 +87,8 @@ pub(super) fn settle<'a>(
                 refused.insert(entry.line);
                 plan.releases.retain(|release| release.before != *item);
                 if entry.is_composite {
-                    plan.notes.push(format!(
-                        "{WARNING}the composite item in line {} is left out: {why}",
+                    notes.caution(format!(
+                        "the composite item in line {} is left out: {why}",
                         plan.places().line(entry.line)
                     ));
                 } else {

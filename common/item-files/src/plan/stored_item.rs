@@ -11,6 +11,8 @@ use crate::{For, entries::parts::by_sku, plain_fields, writing::profile_cells::c
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct StoredItem {
     pub item_number: u64,
+    /// The revision of the item's last change.
+    pub revision: u64,
     pub title: String,
     pub topic: String,
     /// The selling price in minor units.
@@ -97,7 +99,7 @@ impl StoredItem {
 
     /// The item's stock at one location, or at each location. Empty for a kit, whose quantity is only derived from its
     /// parts.
-    pub(crate) fn stock(&self, location: Option<&str>) -> Vec<LocationStock> {
+    pub fn stock(&self, location: Option<&str>) -> Vec<LocationStock> {
         if self.is_kit() {
             return Vec::new();
         }

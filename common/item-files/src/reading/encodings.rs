@@ -4,10 +4,11 @@
 use std::borrow::Cow;
 
 use encoding_rs::{
-    BIG5, EUC_KR, Encoding, GBK, MACINTOSH, SHIFT_JIS, UTF_8, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252, WINDOWS_1253,
+    BIG5, EUC_KR, Encoding, GBK, MACINTOSH, SHIFT_JIS, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1250, WINDOWS_1251,
+    WINDOWS_1252, WINDOWS_1253,
 };
 
-use crate::{Faults, Remedy, Unreadable, messages::escaping::shown, reading::text};
+use crate::{Code, Faults, Remedy, Unreadable, messages::escaping::shown, reading::text};
 
 /// The encodings that the question offers. `--encoding` accepts others too.
 const COMMON: [&Encoding; 9] =
@@ -22,6 +23,7 @@ pub fn decode<'a>(bytes: &'a [u8], named: Option<&'static Encoding>) -> Result<C
     let refuse = |line, why| Faults::from(Unreadable { line, why });
     if named.is_none() {
         text::refuse_other_types(bytes).map_err(|why| refuse(1, why))?;
+        ask_about_utf16(bytes)?;
     }
     let (decoded, used, has_errors) = named.unwrap_or(UTF_8).decode(bytes);
     if !has_errors {
@@ -48,9 +50,24 @@ pub fn question(line: u64, why: String, text: &[u8]) -> Faults {
     let remedies = COMMON.into_iter().filter_map(|encoding| {
         let read = |word| encoding.decode_without_bom_handling_and_without_replacement(word).map(|word| shown(&word));
         let examples = words.iter().copied().map(read).collect::<Option<_>>()?;
-        Some(Remedy { examples, ..Remedy::new("--encoding", encoding.name().to_lowercase(), "if this text is right") })
+        Some(Remedy { examples, ..Remedy::new("encoding", encoding.name().to_lowercase(), "if this text is right") })
     });
-    Faults::question(line, why, remedies.collect())
+    Faults::question(Code::Encoding, line, why, remedies.collect())
+}
+
+/// Asks about text that begins with ASCII in UTF-16, in which every second byte is zero, but has no byte-order mark.
+fn ask_about_utf16(bytes: &[u8]) -> Result<(), Faults> {
+    let encoding = match bytes {
+        [1..=127, 0, 1..=127, 0, ..] => UTF_16LE,
+        [0, 1..=127, 0, 1..=127, ..] => UTF_16BE,
+        _ => return Ok(()),
+    };
+    let (start, _) = encoding.decode_without_bom_handling(&bytes[..bytes.len().min(BEGINNING)]);
+    let examples = start.lines().take(1).map(shown).collect();
+    let remedy =
+        Remedy { examples, ..Remedy::new("encoding", encoding.name().to_lowercase(), "if this text is right") };
+    let why = "this is UTF-16 without a byte-order mark: choose its encoding, or save the file as UTF-8";
+    Err(Faults::question(Code::Encoding, 1, why.to_owned(), vec![remedy]))
 }
 
 fn is_line_end(byte: &u8) -> bool {

@@ -4,7 +4,7 @@
 use std::{collections::HashSet, ops::RangeInclusive, str::FromStr};
 
 use crate::{
-    Faults, OutlineRow, Places, Remedy, Role, WARNING,
+    Code, Faults, OutlineRow, Places, Remedy, Role, TOLD,
     messages::{
         escaping::{escaped, shown},
         notes::Notes,
@@ -23,7 +23,7 @@ pub struct HeadingRows {
     /// The sheet that `lines` are in. `None` means the first sheet that is read.
     sheet: Option<String>,
     lines: Vec<RangeInclusive<u64>>,
-    /// Whether every row with nothing but one text is a heading, in all sheets.
+    /// Whether every row with just one cell is a heading, in all sheets.
     has_groups: bool,
 }
 
@@ -32,7 +32,7 @@ impl FromStr for HeadingRows {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         const USAGE: &str =
-            "write line numbers as in 2,5-6 or SHEET!2,5; groups, for all rows that have just one text; or none";
+            "write line numbers as in 2,5-6 or SHEET!2,5; groups, for all rows that have just one cell; or none";
         let (sheet, list) = text.rsplit_once('!').map_or((None, text), |(sheet, list)| (Some(sheet.into()), list));
         let mut rows = Self { sheet, ..Self::default() };
         for word in list.split(',').map(str::trim).filter(|_| text != "none") {
@@ -66,7 +66,7 @@ impl<'a> Marked<'a> {
                 None => sheets.first(),
                 Some(name) => {
                     Some(sheets.iter().find(|sheet| *sheet == name || escaped(sheet) == *name).ok_or_else(|| {
-                        format!("--heading-rows names the sheet \"{}\", which is not read: correct it", shown(name))
+                        format!("headings are marked in the sheet \"{}\", which is not read: correct that", shown(name))
                     })?)
                 }
             };
@@ -79,7 +79,7 @@ impl<'a> Marked<'a> {
             let texts: HashSet<_> = listed.map(Line::texts).collect();
             let is_marked = |line: &&Line| {
                 is_listed(line)
-                    || mark.has_groups && is_lone(line)
+                    || mark.has_groups && line.has_one_cell()
                     || !is_in_sheet(line) && texts.contains(&line.texts())
             };
             numbers.extend(lines.iter().filter(is_marked).map(|line| line.number));
@@ -95,24 +95,22 @@ impl<'a> Marked<'a> {
         self.numbers.contains(&line.number)
     }
 
-    /// Sentences that name the marked rows. Those with numbers get a warning, because they may be items.
-    pub fn sentences(&self) -> Vec<String> {
-        let mut notes = Notes::default();
+    /// Names the marked rows. Those with numbers get a warning, because they may be items.
+    pub fn describe(&self, notes: &mut Notes) {
         for line in self.lines.iter().filter(|line| self.has(line)) {
-            let (prefix, what) = if line.has_number() {
-                (WARNING, "rows that are left out as headings, although they have numbers")
+            let what = if line.has_number() {
+                "rows that are left out as headings, although they have numbers"
             } else {
-                ("", "headings, which are not items")
+                "headings, which are not items"
             };
-            notes.list(prefix, what, line.number, format!("\"{}\"", shown(first_text(line))));
+            notes.list(line.has_number(), what, line.number, TOLD, || format!("\"{}\"", shown(first_text(line))));
         }
-        notes.sentences(self.places).collect()
     }
 
     /// The first rows, and then the rows that are marked or may be headings.
     pub fn outline(&self) -> Vec<OutlineRow> {
         let first_number = self.lines.iter().position(Line::has_number);
-        let may_be_heading = |at: usize| first_number.is_some_and(|first| at < first || is_lone(&self.lines[at]));
+        let may_be_heading = |at: usize| first_number.is_some_and(|first| at < first || self.lines[at].has_one_cell());
         let is_shown = |at: &usize| *at < FIRST_ROWS || self.has(&self.lines[*at]) || may_be_heading(*at);
         let row = |at: usize| {
             let line = &self.lines[at];
@@ -143,7 +141,7 @@ impl<'a> Marked<'a> {
     }
 
     /// Asks whether the first rows continue the header, or whether the items are grouped under headings. An item
-    /// without price and stock looks the same, so this question does not stop a script.
+    /// without price and stock looks the same.
     pub fn doubt(&self) -> Option<Faults> {
         let lines = self.lines;
         let item = lines.iter().find(|line| line.has_number())?;
@@ -163,11 +161,11 @@ impl<'a> Marked<'a> {
             0 => "may be a heading instead of an item".to_owned(),
             more => format!("and {more} more may be headings instead of items"),
         };
-        let why = format!("the row \"{}\" {doubt}: if so, add --heading-rows {answer}", shown(first_text(first)));
+        let why = format!("the row \"{}\"  {doubt}", shown(first_text(first)));
         let examples = rows.iter().take(3).map(|line| shown(first_text(line))).collect();
-        let headings = Remedy { examples, ..Remedy::new("--heading-rows", answer, "if these rows are headings") };
-        let items = Remedy::new("--heading-rows", "none", "if these rows are items");
-        Some(Faults::question(first.number, why, vec![headings, items]))
+        let headings = Remedy { examples, ..Remedy::new("heading_rows", answer, "if these rows are headings") };
+        let items = Remedy::new("heading_rows", "none", "if these rows are items");
+        Some(Faults::question(Code::Headings, first.number, why, vec![headings, items]))
     }
 }
 
@@ -180,7 +178,7 @@ fn continues_header(line: &Line, item: &Line) -> bool {
 
 /// Whether a row has nothing but one text.
 fn is_lone(line: &Line) -> bool {
-    line.filled().count() == 1 && !line.has_number()
+    line.has_one_cell() && !line.has_number()
 }
 
 fn first_text(line: &Line) -> &str {

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use crate::{
-    Faults, OutlineSheet, Places, Remedy, WARNING,
+    Code, Faults, Notes, OutlineSheet, Places, Remedy,
     mapping::{currency_in, normalize},
     messages::escaping::{escaped, shown},
     reading::{
@@ -68,41 +68,50 @@ impl OtherSheets {
         })
     }
 
-    /// The warning for an import of one sheet about those that may have items too, under a header that is not similar.
-    pub fn warning(&self) -> Option<String> {
+    /// Warns, in an import of one sheet, of those that may have items too, under a header that is not similar.
+    pub fn warn(&self, notes: &mut Notes) {
         let names = listed(self.related.iter().map(String::as_str));
-        (!names.is_empty()).then(|| {
-            format!(
-                "{WARNING}sheets with some of the same headings are left out ({names}): import each with --sheet NAME"
-            )
-        })
+        if !names.is_empty() {
+            notes.caution(format!(
+                "sheets with some of the same headings are left out ({names}): import each by itself"
+            ));
+        }
     }
 
-    /// Asks whether the similar sheets belong to the import. Earlier releases read one sheet, so this question does not
-    /// stop a script.
-    pub fn doubt(&self, first: &str, header: u64) -> Option<Faults> {
+    /// Asks which sheet to read, if `chosen` was preferred to an earlier sheet that has a table too. A cover sheet has
+    /// none.
+    pub fn ask_about_earlier(&self, chosen: &str, header: u64) -> Option<Faults> {
+        let is_item = |line: &&Line| line.filled().count() > 1 && line.has_number();
+        let has_table = |table: &&Table| table.is_passed_over && table.lines.iter().filter(is_item).count() > 1;
+        let earlier: Vec<_> = self.unlike.iter().filter(has_table).map(|table| &*table.name).collect();
+        let why = format!(
+            "the sheet \"{}\" has the most familiar headings, but there is a table before it, in {}",
+            shown(chosen),
+            listed(earlier.iter().copied())
+        );
+        let remedies = earlier.iter().copied().take(MAX_NAMED).chain([chosen]).map(only).collect();
+        (!earlier.is_empty()).then(|| Faults::question(Code::Sheets, header, why, remedies))
+    }
+
+    /// Asks whether the similar sheets belong to the import.
+    pub fn ask_about_alike(&self, first: &str, header: u64) -> Option<Faults> {
         let filled: Vec<_> = self.alike.iter().filter(|(table, first_row)| table.rows() > *first_row as u64).collect();
         let rows: u64 = filled.iter().map(|(table, first_row)| table.rows() - *first_row as u64).sum();
         let why = format!(
-            "only the sheet \"{}\" is read, but there are more rows under a similar header ({rows} in {}): add --sheets \
-             all, or --sheet with one name",
+            "only the sheet \"{}\" is read, but there are more rows under a similar header ({rows} in {})",
             shown(first),
             listed(filled.iter().map(|(table, _)| &*table.name))
         );
-        let all = Remedy::new("--sheets", "all", "to read all these sheets");
-        let one = Remedy::new("--sheet", escaped(first), format!("to read only \"{}\"", shown(first)));
-        (rows > 0).then(|| Faults::question(header, why, vec![all, one]))
+        let all = Remedy::new("sheets", "all", "to read all these sheets");
+        let earlier = filled.iter().filter(|(table, _)| table.is_passed_over).take(MAX_NAMED);
+        let remedies = [all, only(first)].into_iter().chain(earlier.map(|(table, _)| only(&table.name)));
+        (rows > 0).then(|| Faults::question(Code::Sheets, header, why, remedies.collect()))
     }
 
     /// Appends the rows of the similar sheets to `lines`, with their cells under the columns of the same headings.
-    /// Further headings are added to `names`. Returns sentences about what was read and left out.
-    pub fn append(
-        self,
-        names: &mut Vec<String>,
-        lines: &mut Vec<Line>,
-        places: &mut Places,
-    ) -> Result<Vec<String>, String> {
-        let mut notes = Vec::new();
+    /// Further headings are added to `names`. Returns notes about what was read and left out.
+    pub fn append(self, names: &mut Vec<String>, lines: &mut Vec<Line>, places: &mut Places) -> Result<Notes, String> {
+        let mut notes = Notes::default();
         let first_names = names.len();
         let mut normalized: Vec<_> = names.iter().map(|name| normalize(name)).collect();
         for (mut table, first_row) in self.alike {
@@ -123,7 +132,7 @@ impl OtherSheets {
                     {
                         return Err(format!(
                             "the sheet \"{sheet}\" has \"{}\" instead of \"{}\", so its currency may differ: give both the \
-                             same heading, or choose one with --sheet",
+                             same heading, or choose one sheet",
                             shown(header.text(column)),
                             shown(&names[at])
                         ));
@@ -134,15 +143,13 @@ impl OtherSheets {
                     }));
                     normalized.extend((normalized.len() < names.len()).then_some(name));
                     if names.len() > MAX_COLUMNS {
-                        return Err(format!(
-                            "the sheets have more than {MAX_COLUMNS} columns: choose one with --sheet"
-                        ));
+                        return Err(format!("the sheets have more than {MAX_COLUMNS} columns: choose one sheet"));
                     }
                 }
                 let missing = (0..first_names).filter(|at| !targets.contains(at) && !names[*at].is_empty());
                 let missing = listed(missing.map(|at| &*names[at]));
                 if !missing.is_empty() && !rows.is_empty() {
-                    notes.push(format!("{WARNING}the rows of the sheet \"{sheet}\" have no values under {missing}"));
+                    notes.caution(format!("the rows of the sheet \"{sheet}\" have no values under {missing}"));
                 }
                 for row in &mut rows {
                     row.cells.retain(|cell| cell.column < targets.len());
@@ -151,7 +158,7 @@ impl OtherSheets {
                 }
             }
             if !table.lines.is_empty() {
-                notes.push(format!(
+                notes.say(format!(
                     "lines above the header of the sheet \"{sheet}\" were skipped: {}",
                     table.lines.len()
                 ));
@@ -161,10 +168,14 @@ impl OtherSheets {
         }
         let left_out = listed(self.unlike.iter().filter(|table| table.rows() > 0).map(|table| &*table.name));
         if !left_out.is_empty() {
-            notes.push(format!("{WARNING}sheets that are left out, because their columns differ: {left_out}"));
+            notes.caution(format!("sheets that are left out, because their columns differ: {left_out}"));
         }
         Ok(notes)
     }
+}
+
+fn only(sheet: &str) -> Remedy {
+    Remedy::new("sheet", escaped(sheet), format!("to read only \"{}\"", shown(sheet)))
 }
 
 pub(crate) fn listed<'a>(names: impl Iterator<Item = &'a str>) -> String {

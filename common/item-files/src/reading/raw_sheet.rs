@@ -5,10 +5,10 @@ use std::{borrow::Cow, collections::HashSet, io::Read, sync::LazyLock};
 use catalog_model::v2::Location;
 
 use crate::{
-    COLUMNS, ColumnChoice, Faults, HeaderRow, Options, Outline, OutlineColumn, OutlineRow, OutlineSheet, Places, Role,
-    Sheet, Unreadable,
+    COLUMNS, Code, ColumnChoice, Faults, HeaderRow, Notes, Options, Outline, OutlineColumn, OutlineRow, OutlineSheet,
+    Places, Remedy, Role, Sheet, Unreadable,
     columns::GUARD_COLUMN,
-    entries::{exponents, values::is_digits},
+    entries::{notation, values::is_digits},
     mapping::{
         Headings, Mapping,
         field::{Field, Target},
@@ -17,14 +17,16 @@ use crate::{
     },
     reading::{
         encodings,
-        header::{MAX_ABOVE, plain},
-        header_line,
+        header::{self, MAX_ABOVE, plain},
         heading_rows::Marked,
         other_sheets::{OtherSheets, listed},
         table::{Cell, Kind, Line, MAX_BYTES, Table, delimited, product_feed, workbook},
     },
     writing::guard::unguarded,
 };
+
+/// The most columns times rows of a table, empty cells included, because the work grows with that product.
+const MAX_AREA: usize = 200_000_000;
 
 static KNOWN_NAMES: LazyLock<HashSet<String>> = LazyLock::new(|| {
     FORMATS.iter().flat_map(|format| format.fields).flat_map(|(_, names)| names.split('|')).map(plain).collect()
@@ -37,47 +39,72 @@ pub struct RawSheet {
     fields: Option<usize>,
     lines: Vec<Line>,
     outline: Outline,
-    doubts: Vec<Faults>,
+    doubt_about_sheets: Option<Faults>,
     doubt_about_headings: Option<Faults>,
-    notes: Vec<String>,
+    notes: Notes,
 }
 
-impl Sheet {
-    pub fn open(source: impl Read, options: &Options) -> Result<Self, Faults> {
-        RawSheet::read(source, options)?.recognise(options, &[], &mut Outline::default())
+/// Counts the known headings in a row, to find the header and the sheet with the items.
+struct Scorer {
+    /// The headings by which the user has named columns.
+    named: Vec<String>,
+}
+
+impl Scorer {
+    fn new(options: &Options) -> Self {
+        let chosen = options.columns.iter().filter(|choice| !choice.column.is_empty() && choice.position().is_none());
+        Self { named: chosen.map(|choice| normalize(&choice.column)).collect() }
+    }
+
+    /// Foreign headings count only if `translates`.
+    fn score(&self, line: &Line, translates: bool) -> usize {
+        let names: HashSet<_> =
+            line.cells.iter().filter(|cell| cell.raw.len() < 1024).map(|cell| normalize(cell.text())).collect();
+        let is_known = |name: &&String| {
+            KNOWN_NAMES.contains(*name) || self.named.contains(name) || translates && languages::knows(name)
+        };
+        let known = names.iter().filter(is_known).count();
+        // Values such as "visible" and "parent" are also known column names. So a line with many numbers scores low,
+        // because a header has hardly any.
+        let numbers = line.cells.iter().filter(|cell| cell.text().parse::<f64>().is_ok()).count();
+        if known > numbers { known } else { known.min(1) }
     }
 }
 
 impl RawSheet {
+    /// Reads a whole file.
     pub fn read(source: impl Read, options: &Options) -> Result<Self, Faults> {
-        let chosen = options.columns.iter().filter(|choice| !choice.column.is_empty());
-        let named: Vec<_> = chosen.filter(|one| one.position().is_none()).map(|one| normalize(&one.column)).collect();
-        let score_with = |line: &Line, translates: bool| {
-            let names: HashSet<_> =
-                line.cells.iter().filter(|cell| cell.raw.len() < 1024).map(|cell| normalize(cell.text())).collect();
-            let is_known = |name: &&String| {
-                KNOWN_NAMES.contains(*name) || named.contains(name) || translates && languages::knows(name)
-            };
-            let known = names.iter().filter(is_known).count();
-            // Values such as "visible" and "parent" are also known column names. So a line with many numbers scores
-            // low, because a header has hardly any.
-            let numbers = line.cells.iter().filter(|cell| cell.text().parse::<f64>().is_ok()).count();
-            if known > numbers { known } else { known.min(1) }
-        };
-        let (mut table, sheet_note) = table(source, options, score_with)?;
+        let scorer = Scorer::new(options);
+        let (table, note) = table(source, options, |line, translates| scorer.score(line, translates))?;
+        let mut sheet = Self::of(table, options)?;
+        note.into_iter().for_each(|note| _ = sheet.notes.say(note));
+        Ok(sheet)
+    }
+
+    pub fn rows(&self) -> usize {
+        self.lines.len()
+    }
+
+    pub fn of(mut table: Table, options: &Options) -> Result<Self, Faults> {
+        let scorer = Scorer::new(options);
         let others = std::mem::take(&mut table.others);
         let first_sheet = OutlineSheet { name: table.name.clone(), rows: table.rows(), is_read: true, is_alike: true };
         if table.lacks_encoding {
             let read = [&table].into_iter().chain(others.iter().filter(|_| options.reads_all_sheets));
             check_ascii(read.flat_map(|one| &one.lines))?;
         }
-        let header = find_header(&table.lines, options, !named.is_empty(), |line| score_with(line, true))?;
+        let header = find_header(&table.lines, options, !scorer.named.is_empty(), |line| scorer.score(line, true))?;
         let mut sheet = Self::below_header(table, header, options);
-        sheet.notes.splice(..0, sheet_note);
+
         let line = sheet.headings.line;
         let refuse = |why| Faults::from(Unreadable { line, why });
         if !sheet.outline.sheets.is_empty() {
             sheet.add_sheets(first_sheet, others, options).map_err(refuse)?;
+        }
+        let columns = sheet.headings.names.len();
+        if columns.saturating_mul(sheet.rows()) > MAX_AREA {
+            let size = format!("{columns} columns of {} rows are more than {MAX_AREA} cells", sheet.rows());
+            return Err(refuse(format!("{size}: delete stray values to the right of the table, or split it")));
         }
         sheet.remove_guard();
         sheet.remove_headings(options).map_err(refuse)?;
@@ -96,14 +123,14 @@ impl RawSheet {
         let line = first.number;
         let fields = first.fields;
         let mut outline = Outline { sheets, header_row: has_header.then_some(line), ..Outline::default() };
-        let mut notes = Vec::new();
+        let mut notes = Notes::default();
         let names: Vec<_> = if has_header {
             let is_wide = options.reads_extra_cells || has_intact_rows(&lines[above..], has_commas);
             let width = if is_wide { lines[above..].iter().map(Line::width).max().unwrap_or(0) } else { first.width() };
             let names = (0..width).map(|column| first.text(column).to_owned()).collect();
             if above > 0 {
                 let starts = lines[..above].iter().filter_map(|line| line.filled().next()).map(Cell::text);
-                notes.push(format!("lines above the header were skipped: {above} ({})", listed(starts)));
+                notes.say(format!("lines above the header were skipped: {above} ({})", listed(starts)));
             }
             outline
                 .rows
@@ -112,14 +139,14 @@ impl RawSheet {
             lines.drain(..=above);
             names
         } else {
-            notes.push("there is no header: the first row is an item".to_owned());
+            notes.say("there is no header: the first row is an item");
             let width = first.fields.or_else(|| lines.iter().map(Line::width).max());
             (1..=width.unwrap_or(0)).map(|position| position.to_string()).collect()
         };
         let with_end = with_empty_end(&lines, names.len(), has_commas).unwrap_or(0);
         let fields = fields.map(|fields| with_end.max(fields).max(names.len()));
         let headings = Headings { names, line, added: 0, places: Places::default() };
-        Self { headings, fields, lines, outline, doubts: Vec::new(), doubt_about_headings: None, notes }
+        Self { headings, fields, lines, outline, doubt_about_sheets: None, doubt_about_headings: None, notes }
     }
 
     /// Describes the sheets of a workbook, and appends the similar ones or asks about them.
@@ -133,15 +160,18 @@ impl RawSheet {
             outline.rows.iter_mut().for_each(|row| row.line += offset);
             headings.line += offset;
             let read = outline.visible_sheets.iter().filter(|sheet| sheet.is_read).map(|sheet| &*sheet.name);
-            self.notes.push(format!("sheets that were read: {}", listed(read)));
+            self.notes.say(format!("sheets that were read: {}", listed(read)));
             let hidden =
                 outline.sheets.iter().filter(|name| outline.visible_sheets.iter().all(|one| one.name != **name));
             let hidden = listed(hidden.map(String::as_str));
-            self.notes.extend((!hidden.is_empty()).then(|| format!("hidden sheets were skipped: {hidden}")));
-            self.notes.extend(others.append(&mut headings.names, lines, &mut headings.places)?);
+            if !hidden.is_empty() {
+                self.notes.say(format!("hidden sheets were skipped: {hidden}"));
+            }
+            self.notes.absorb(others.append(&mut headings.names, lines, &mut headings.places)?);
         } else if options.sheet.is_none() {
-            self.doubts.extend(others.doubt(&first.name, headings.line));
-            self.notes.extend(others.warning());
+            let earlier = others.ask_about_earlier(&first.name, headings.line);
+            self.doubt_about_sheets = earlier.or_else(|| others.ask_about_alike(&first.name, headings.line));
+            others.warn(&mut self.notes);
         }
         Ok(())
     }
@@ -163,7 +193,7 @@ impl RawSheet {
         let sheets: Vec<_> = read.map(|sheet| &*sheet.name).collect();
         let marked = Marked::find(&self.lines, &options.heading_rows, &sheets, &self.headings.places)?;
         self.doubt_about_headings = options.heading_rows.is_empty().then(|| marked.doubt()).flatten();
-        self.notes.extend(marked.sentences());
+        marked.describe(&mut self.notes);
         self.outline.rows.extend(marked.outline());
         let groups = marked.groups();
         let numbers = marked.into_numbers();
@@ -186,9 +216,9 @@ impl RawSheet {
     /// Assigns meanings to the columns, for a store with these locations. `outline` is filled in as far as possible,
     /// even if this fails.
     pub fn recognise(self, options: &Options, store: &[Location], outline: &mut Outline) -> Result<Sheet, Faults> {
-        let Self { headings, mut lines, doubts, mut notes, .. } = self;
+        let Self { headings, mut lines, .. } = self;
         let header = (headings.line, self.fields);
-        let columns = OutlineColumn::all(&headings.names, &lines);
+        let columns = OutlineColumn::all(&headings.names, &lines, &headings.places);
         *outline = Outline { columns, places: headings.places.clone(), ..self.outline };
         let skips_sheet = outline.visible_sheets.iter().any(|sheet| !sheet.is_read && sheet.rows > 0);
         outline.needs_review = self.doubt_about_headings.is_some() || skips_sheet && options.sheet.is_none();
@@ -199,15 +229,26 @@ impl RawSheet {
         let is_stuck = || {
             let mut lines = lines.clone();
             let mapping = Mapping::new(headings.clone(), &mut lines, options, store, &mut outline.clone());
-            mapping.and_then(|mapping| mapping.check_doubts(header.0, &lines)).is_err()
+            mapping.and_then(|mapping| mapping.check_doubts(header.0, &lines, options)).is_err()
         };
         let translates = options.translates || headings.names.iter().any(|name| languages::knows(name)) && is_stuck();
         let options = Options { translates, ..options.clone() };
-        let mapping = Mapping::new(headings, &mut lines, &options, store, outline)?;
+        let mapping = Mapping::new(headings, &mut lines, &options, store, outline);
+        // Ask about the sheets first, because other sheets have other columns.
+        self.doubt_about_sheets.map_or(Ok(()), Err)?;
+        let as_header = outline.header_row.is_none().then(|| {
+            let (_, line) = outline.places.split(header.0);
+            Remedy::new("header_row", line.to_string(), format!("if line {line} is the header"))
+        });
+        let mapping = mapping.map_err(|mut faults| {
+            faults.remedies.extend(as_header.clone().filter(|_| faults.code == Code::NoMeanings));
+            faults
+        })?;
         let headings = self.doubt_about_headings.filter(|_| mapping.format.is_generic());
-        notes.splice(..0, mapping.describe());
-        notes.extend(exponents::expand(&mapping, &mut lines).sentences(&mapping.places));
-        Ok(Sheet { lines, mapping, header, options, doubts, headings, notes })
+        let mut notes = mapping.describe();
+        notes.absorb(self.notes);
+        notation::simplify(&mapping, &mut lines, &mut notes);
+        Ok(Sheet { lines, mapping, header, options, headings, as_header, notes })
     }
 }
 
@@ -219,7 +260,7 @@ fn find_header(
     has_names: bool,
     score: impl Fn(&Line) -> usize,
 ) -> Result<(usize, bool), Unreadable> {
-    let Some((above, is_shaped)) = header_line::find(lines, &score) else {
+    let Some((above, is_shaped)) = header::find(lines, &score) else {
         let why = format!("the file is empty: the header is {}", COLUMNS.join(","));
         return Err(Unreadable { line: 1, why });
     };
@@ -229,7 +270,7 @@ fn find_header(
     match options.header_row {
         Some(HeaderRow::Missing) => Ok((above, false)),
         Some(HeaderRow::Line(line)) => {
-            let why = "no row begins in this line: give --header-row the line that has the headings".to_owned();
+            let why = "no row begins in this line: name the line that has the header".to_owned();
             lines.iter().position(|one| one.number == line).map(|at| (at, true)).ok_or(Unreadable { line, why })
         }
         None if has_names => Ok((above, true)),
@@ -282,7 +323,7 @@ fn is_header(first: &Line, chosen: &[&ColumnChoice], score: usize, is_shaped: bo
 fn check_ascii<'a>(mut lines: impl Iterator<Item = &'a Line>) -> Result<(), Faults> {
     let Some(line) = lines.find(|line| line.cells.iter().any(|cell| !cell.raw.is_ascii())) else { return Ok(()) };
     let bytes: Vec<_> = line.cells.iter().flat_map(|cell| cell.raw.chars().chain([' '])).map(|c| c as u8).collect();
-    let why = "the workbook does not say which encoding its text has: say so with --encoding".to_owned();
+    let why = "the workbook does not say which encoding its text has: choose it".to_owned();
     Err(encodings::question(line.number, why, &bytes))
 }
 
@@ -310,6 +351,6 @@ fn table(
     } else {
         delimited::read(&text, |line| score(line, true))
     };
-    let ignored = options.sheet.as_ref().map(|_| "--sheet").or(options.reads_all_sheets.then_some("--sheets"));
-    Ok((table?, ignored.map(|option| format!("{option} was ignored: this is not a workbook"))))
+    let names_sheets = options.sheet.is_some() || options.reads_all_sheets;
+    Ok((table?, names_sheets.then(|| "the choice of sheets was ignored: this is not a workbook".to_owned())))
 }

@@ -119,12 +119,6 @@ impl Record {
         self.values[index].is_quoted
     }
 
-    /// The number of values, not counting empty values at the end.
-    pub fn filled(&self) -> usize {
-        let is_filled = |index: &usize| !self.get(*index).iter().all(|byte| matches!(byte, b' ' | b'\t'));
-        (0..self.len()).rev().find(is_filled).map_or(0, |last| last + 1)
-    }
-
     /// Replaces each occurrence of `row_end` inside a value with `\n`. A line break that equals the row's own ending
     /// shows that the program that saved the file has converted all line breaks.
     pub fn unify_breaks(&mut self, row_end: &[u8]) {

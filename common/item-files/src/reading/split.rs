@@ -10,9 +10,9 @@ use crate::{
     },
 };
 
-/// The default limit on the length of a row, in bytes. Without a limit, an unclosed quote would make the rest of the
-/// file one value.
-const MAX_ROW: usize = 64 << 10;
+/// The maximum length of a row, in bytes. It is large because descriptions may embed images. Without a limit, an
+/// unclosed quote would make the rest of the file one value.
+const MAX_ROW: usize = 8 << 20;
 
 /// Splits a text into rows.
 #[derive(Debug)]
@@ -23,33 +23,12 @@ pub struct Split<R> {
     was_cr: bool,
     /// The line ending of the previous row.
     row_end: &'static [u8],
-    /// The maximum length of a row, in bytes.
-    pub max_row: usize,
 }
 
 impl<R: Read> Split<R> {
     pub fn new(source: R) -> Result<Self, Unreadable> {
         let text = Text::new(source).map_err(|why| Unreadable { line: 1, why })?;
-        Ok(Self { text, line: 1, was_cr: false, row_end: b"\n", max_row: MAX_ROW })
-    }
-
-    /// The underlying reader of the text.
-    pub fn source(&self) -> &R {
-        self.text.source()
-    }
-
-    /// Reads one line without parsing quotes. Returns its number and its content without the line ending, or `None`
-    /// after the last line.
-    pub fn line(&mut self) -> Result<Option<(u64, Vec<u8>)>, Unreadable> {
-        let mut line = Vec::new();
-        let (number, has_ended) = self.walk(|byte| {
-            if matches!(byte, b'\r' | b'\n') {
-                return Step::Ended;
-            }
-            line.push(byte);
-            Step::On
-        })?;
-        Ok((has_ended || !line.is_empty()).then_some((number, line)))
+        Ok(Self { text, line: 1, was_cr: false, row_end: b"\n" })
     }
 
     /// Reads a row and returns the line where it starts. `None` after the last row.
@@ -96,8 +75,8 @@ impl<R: Read> Split<R> {
             }
             self.text.consume(read);
             length += read;
-            if length > self.max_row {
-                let why = format!("a row of more than {} bytes begins here: is a quote not closed?", self.max_row);
+            if length > MAX_ROW {
+                let why = format!("a row of more than {MAX_ROW} bytes begins here: is a quote not closed?");
                 return Err(at(why));
             }
             match step {

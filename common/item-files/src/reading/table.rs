@@ -1,6 +1,7 @@
 //! The rows and cells of a file, independent of whether it is delimited text, a workbook or a feed.
 
 pub mod delimited;
+mod expansion;
 pub mod product_feed;
 pub mod workbook;
 
@@ -10,6 +11,15 @@ use crate::{Unreadable, entries::values::is_blank};
 pub const MAX_BYTES: usize = 2 << 30;
 /// The maximum number of columns, as in spreadsheets.
 pub const MAX_COLUMNS: usize = 16_384;
+
+/// The name that a spreadsheet shows for a cell, such as `AB12`. `column` counts from 0.
+pub fn cell_name(column: u64, row: u64) -> String {
+    fn letters(column: u64) -> String {
+        let last = char::from(b'A' + (column % 26) as u8);
+        if column < 26 { last.to_string() } else { format!("{}{last}", letters(column / 26 - 1)) }
+    }
+    format!("{}{row}", letters(column))
+}
 
 /// How a cell's value is represented in the file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,6 +75,11 @@ impl Line {
         self.cells.iter().filter(|cell| !cell.text().is_empty())
     }
 
+    /// Whether the file has just one value in this row, as in a heading.
+    pub fn has_one_cell(&self) -> bool {
+        self.filled().filter(|cell| cell.kind != Kind::Added).take(2).count() == 1
+    }
+
     /// The values that the file has in this row, each with its column, to compare rows by.
     pub fn texts(&self) -> Vec<(usize, &str)> {
         self.filled().filter(|cell| cell.kind != Kind::Added).map(|cell| (cell.column, cell.text())).collect()
@@ -96,6 +111,8 @@ pub struct Table {
     pub name: String,
     /// The workbook's other visible sheets. Unless all sheets are read, they have only their first rows.
     pub others: Vec<Table>,
+    /// Whether this sheet comes before the one that is read.
+    pub is_passed_over: bool,
     /// The number of rows that were counted but not kept.
     further_rows: u64,
     /// Whether the file is delimited text with commas as separators.
@@ -106,6 +123,15 @@ pub struct Table {
 }
 
 impl Table {
+    pub fn of_text(has_commas: bool) -> Self {
+        Self { has_commas, ..Self::default() }
+    }
+
+    /// The size of the rows in memory.
+    pub fn bytes(&self) -> usize {
+        self.bytes
+    }
+
     pub fn rows(&self) -> u64 {
         self.lines.len() as u64 + self.further_rows
     }
@@ -120,8 +146,8 @@ impl Table {
         let refuse = |why| Err(Unreadable { line: line.number, why });
         line.cells.sort_by_key(|cell| cell.column);
         line.cells.shrink_to_fit();
-        self.bytes +=
-            size_of::<Line>() + line.cells.iter().map(|cell| size_of::<Cell>() + cell.raw.len()).sum::<usize>();
+        let cells: usize = line.cells.iter().map(|cell| size_of::<Cell>() + cell.raw.len()).sum();
+        self.bytes += size_of::<Line>() + cells;
         if self.bytes > MAX_BYTES {
             return refuse(format!("the cells take more than {} GiB: split the file", MAX_BYTES >> 30));
         }

@@ -38,11 +38,6 @@ impl<R: Read> Text<R> {
         Ok(Self { source, decoder: UTF_8.new_decoder(), decoded: String::with_capacity(BUFFER), at: 0, end: None })
     }
 
-    /// The underlying reader of the file.
-    pub fn source(&self) -> &R {
-        self.source.get_ref().get_ref().1
-    }
-
     /// Returns the next buffered bytes of UTF-8, reading more if needed. The result is empty at the end of the file.
     /// All text before an error is returned first, so that the caller knows the error's line.
     pub fn fill(&mut self) -> Result<&[u8], String> {
@@ -72,7 +67,7 @@ impl<R: Read> Text<R> {
     }
 }
 
-/// Whether all of `source` is text that needs no `--encoding`.
+/// Whether all of `source` is Unicode text.
 pub fn is_unicode(source: impl Read) -> bool {
     let Ok(mut text) = Text::new(source) else { return false };
     loop {
@@ -86,7 +81,7 @@ pub fn is_unicode(source: impl Read) -> bool {
 
 /// The message for text that is not valid in `encoding`.
 pub fn malformed(encoding: &'static Encoding) -> String {
-    format!("the text is not {}: say what it is with --encoding, or save the file as UTF-8", encoding.name())
+    format!("the text is not {}: choose its encoding, or save the file as UTF-8", encoding.name())
 }
 
 fn unreadable(error: io::Error) -> String {
@@ -108,13 +103,6 @@ pub fn refuse_other_types(file: &[u8]) -> Result<(), String> {
         [0x1F, 0x8B, ..] => "compressed by gzip: unpack it",
         [b'%', b'P', b'D', b'F', ..] => "a PDF document: give a CSV file",
         [0xFF, 0xFE, 0, 0, ..] | [0, 0, 0xFE, 0xFF, ..] => "in UTF-32: save it as UTF-8",
-        // The header is ASCII, so every second byte is zero.
-        [1..=127, 0, 1..=127, 0, ..] => {
-            "UTF-16 without a byte-order mark: save it as UTF-8, or add --encoding utf-16le"
-        }
-        [0, 1..=127, 0, 1..=127, ..] => {
-            "UTF-16 without a byte-order mark: save it as UTF-8, or add --encoding utf-16be"
-        }
         _ => return Ok(()),
     };
     Err(format!("this is {what}"))

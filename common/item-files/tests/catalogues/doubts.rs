@@ -1,6 +1,6 @@
 //! The import never guesses about price, stock or visibility: the result is right, or it is a refusal.
 
-use item_files::{Currency, Options, Pricing, Sheet};
+use item_files::{Currency, Options, Pricing};
 use proptest::{
     collection::vec,
     prelude::*,
@@ -41,7 +41,7 @@ fn offered_results(file: &str, options: &Options) -> Vec<Vec<String>> {
         let mut options = options.clone();
         options
             .columns
-            .extend(remedy.arguments.chunks(2).map(|pair| pair[1].parse::<item_files::ColumnChoice>().unwrap()));
+            .extend(remedy.settings.iter().map(|setting| setting.value.parse::<item_files::ColumnChoice>().unwrap()));
         offered_results(file, &options)
     };
     faults.remedies.iter().flat_map(follow).collect()
@@ -114,10 +114,7 @@ fn a_refusal_offers_each_candidate() {
 
 #[test]
 fn a_price_list_imports_without_a_question() {
-    assert_eq!(
-        Shop::with("SKU,Name,Price,Weight,EAN\nP,Pan,9,300,4000000000006\n").rows(),
-        ["Pan|Other|P|900|untracked"]
-    );
+    assert_eq!(Shop::with("SKU,Name,Price,Weight,EAN\nP,Pan,9,300,4000000000006\n").rows(), ["Pan|Other|P|900|0"]);
 }
 
 #[test]
@@ -138,8 +135,9 @@ fn a_table_of_products_is_no_shopify_inventory() {
 #[test]
 fn the_suggested_separator_suits_the_currency() {
     for (code, price, likely) in [("EUR", "1.250", "comma"), ("KWD", "1.250", "point"), ("KWD", "1,250", "comma")] {
-        let sheet = Sheet::open(format!("Name;Price\nTea;{price}\n").as_bytes(), &Options::default()).unwrap();
-        let question = sheet.entries(Pricing::Store(Currency::from_code(code))).unwrap_err();
-        assert_eq!(question.remedies[0].arguments, ["--decimal", likely], "{price} {code}");
+        let file = format!("Name;Price\nTea;{price}\n");
+        let question = crate::entries(file.as_bytes(), &Options::default(), Pricing::Store(Currency::from_code(code)))
+            .unwrap_err();
+        assert_eq!(crate::typed(&question.remedies[0]), format!("--decimal {likely}"), "{price} {code}");
     }
 }

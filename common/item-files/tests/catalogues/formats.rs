@@ -41,7 +41,7 @@ fn shop_systems_need_no_options() {
     gives(
         "id\ttitle\tprice\tsale price\tavailability\titem group id\tsize\n7\tSock\t9.00 EUR\t7.00 EUR\tin stock\tg\tM\n",
         "Google",
-        &["Sock - M|Other|7|700|untracked"],
+        &["Sock - M|Other|7|700|0"],
     );
     gives(
         "sku,store_view_code,attribute_set_code,product_type,name,price,qty\nA,,d,simple,Mat,14.000000,5.0000\nA,de,d,simple,Matte,,\nB,,d,bundle,Kit,,0\n",
@@ -51,7 +51,7 @@ fn shop_systems_need_no_options() {
     gives(
         "name ,slug,facets,optionGroups,optionValues,price\n\"Pen\" ,pen,category:Desk,ink|tip,red|fine,1\n , , , ,red|bold,2\n",
         "Vendure",
-        &["Pen - red / fine|Desk||100|untracked", "Pen - red / bold|Desk||200|untracked"],
+        &["Pen - red / fine|Desk||100|0", "Pen - red / bold|Desk||200|0"],
     );
 }
 
@@ -63,11 +63,7 @@ fn other_tables_are_read_by_names_or_choices() {
         &["Atlas|Other|0123|123450|7"],
     );
     gives("item_number,title,topic,cost,quantity,price\n1,a,t,5,1,9\n", "both cost and price", &["a|t||5|1"]);
-    gives(
-        format!("sku,name,price,description\nA,a,1,{}\n", "x".repeat(70_000)),
-        "too long",
-        &["a|Other|A|100|untracked"],
-    );
+    gives(format!("sku,name,price,description\nA,a,1,{}\n", "x".repeat(70_000)), "too long", &["a|Other|A|100|0"]);
     let file = b"Nr;Bezeichnung;Preis\nA;T\xFCr, alt;12,50 \x80\n";
     for (file, columns) in [
         (&file[..], "sku=Nr title=bezeichnung price=Preis"),
@@ -81,22 +77,22 @@ fn other_tables_are_read_by_names_or_choices() {
             &Options { columns, encoding: Encoding::for_label(b"windows-1252"), ..Options::default() },
         )
         .unwrap();
-        assert_eq!(shop.rows(), ["Tür, alt|Other|A|1250|untracked"]);
+        assert_eq!(shop.rows(), ["Tür, alt|Other|A|1250|0"]);
     }
 }
 
 #[test]
 fn what_could_be_misread_is_refused() {
     for (file, why) in [
-        ("Nr;Ware\n1;a\n", "--column sku=COLUMN; the columns are: Nr, Ware"),
-        ("1;a\n2;b\n", "--column sku=COLUMN; the columns are: 1, 2"),
+        ("Nr;Ware\n1;a\n", "title or sku; the columns are: Nr, Ware"),
+        ("1;a\n2;b\n", "title or sku; the columns are: 1, 2"),
         ("sku,name,cost\nA,a,12\n", "what the shop pays"),
         ("sku,name,price,qty\nA,a,12,50,\n", "5 fields, not 4"),
         ("sku,name,price,qty\nA,a,1", "3 fields, not 4"),
         ("sku,name,price\nA,a,1.250\n", "--decimal"),
         ("sku,name,qty\nA,a,1.000\n", "--decimal"),
         ("sku;name;price\nA;a;1.25\nB;b;1,25\n", "line 2 has"),
-        ("sku,name,price\nA,a,5 USD\n", "catalogctl currency USD"),
+        ("sku,name,price\nA,a,5 USD\n", "the file has prices in USD, and the store sells in EUR"),
         ("sku,name,price ($)\nA,a,5\n", "prices in $"),
         ("sku,name,price,currency\nA,a,5,JPY\n", "prices in JPY"),
         ("sku,name,price,price\nA,a,5,6\n", "twice"),

@@ -2,7 +2,7 @@
 
 use catalog_model::v2::{Action, Cursor, NewPart, Withdrawal};
 use fuzzing::{fuzz, spoil, spoilings};
-use item_files::{ChangedItems, CountSheet, For, Options, Plan, Pricing, Sheet, StoredItem, parse_parts, write_parts};
+use item_files::{ChangedItems, CountSheet, For, Options, Plan, Pricing, StoredItem, parse_parts, write_parts};
 use money::Decimal;
 use proptest::{collection::btree_set, prelude::*, sample::select};
 
@@ -117,8 +117,9 @@ fn what_a_kit_shows_is_never_stock() {
     let mut sheet = Vec::new();
     CountSheet { location: "main".into(), revision: Cursor::START }.write_row(&mut sheet, For::Programs, &items[0]);
     assert!(sheet.is_empty());
-    let note = Sheet::open(&b"sku,qty\nSIX,2\nCAN,1\n"[..], &Options { is_delivery: true, ..Options::default() });
-    let refusal = Plan::of_delivery(note.unwrap().entries(Pricing::FormOnly).unwrap(), &items).unwrap_err();
+    let delivery = Options { stock: Some(item_files::StockUse::Add), ..Options::default() };
+    let (note, _) = crate::entries(b"sku,qty\nSIX,2\nCAN,1\n", &delivery, Pricing::FormOnly).unwrap();
+    let refusal = Plan::of_delivery(note, &items).unwrap_err();
     says(&refusal.lines("note"), "note:2: \"Six\" is a kit");
 }
 
@@ -184,7 +185,8 @@ fn a_kit_with_a_withdrawn_part_is_imported_but_never_sold() {
 
         copy.import("item_number,title,topic,cost,quantity,on_sale,parts\n1,Six,t,1799,0,true,6 x CAN\n").unwrap();
         assert_eq!(copy.rows()[0], "Six|t|SIX|1799|3");
-        says(&copy.import(&file).unwrap_err(), "#3 is no item's number, or was withdrawn");
+        let overwrite = Options { changed_items: Some(item_files::ChangedItems::Overwrite), ..Options::default() };
+        says(&copy.import_with(&file, &overwrite).unwrap_err(), "#3 is no item's number, or was withdrawn");
 
         let revision = source.revision();
         says(&source.import(&file).unwrap(), "kits with a withdrawn part, which cannot be sold");

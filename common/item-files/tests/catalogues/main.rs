@@ -21,7 +21,40 @@ use catalog_model::{
     v2::{Action, Command, CountRow, StockCount},
 };
 use catalog_rules::MemoryStore;
-use item_files::{Currency, Faults, Options, Plan, Pricing, Sheet, StoredItem};
+use item_files::{
+    Currency, Entries, ExistingItems, Faults, ItemFile, Options, Plan, Pricing, Remedy, StockUse, StoredItem,
+};
+
+fn euros() -> Pricing {
+    Pricing::Store(Currency::from_code("EUR"))
+}
+
+/// The entries of a file, and the sentences about it.
+fn entries(file: &[u8], options: &Options, pricing: Pricing) -> Result<(Entries, Vec<String>), Faults> {
+    let mut file = ItemFile::whole(std::io::Cursor::new(file), options, &[], pricing);
+    let entries = file.next().unwrap()?;
+    let notes = file.notes.iter().map(|note| worded(note, &file.outline.places));
+    Ok((entries, notes.chain(file.summary()).collect()))
+}
+
+/// `options` for a full catalogue with its stock, unless they name a purpose.
+fn for_catalogue(options: &Options) -> Options {
+    let has_purpose = options.existing.is_some() || options.stock.is_some();
+    let all = Options { existing: Some(ExistingItems::Update), stock: Some(StockUse::Set), ..options.clone() };
+    if has_purpose { options.clone() } else { all }
+}
+
+fn worded(note: &item_files::Note, places: &item_files::Places) -> String {
+    let remedy = note.remedy.as_ref().map(|remedy| format!("\n{}", typed(remedy))).unwrap_or_default();
+    format!("{}{}{remedy}", if note.is_warning { "warning: " } else { "" }, note.text(places))
+}
+
+/// An answer as options of a command.
+fn typed(remedy: &Remedy) -> String {
+    let options =
+        remedy.settings.iter().map(|setting| format!("--{} {}", setting.name.replace('_', "-"), setting.value));
+    Vec::from_iter(options).join(" ")
+}
 
 /// A store that sells in euros.
 #[derive(Default)]
@@ -52,18 +85,16 @@ impl Shop {
     /// Updates items and sets their stock, with each row in a batch of its own. Returns the notes.
     fn import_with(&mut self, file: impl AsRef<[u8]>, options: &Options) -> Result<String, String> {
         self.try_import(file.as_ref(), options).map_err(|faults| {
-            let remedies = faults.remedies.iter().map(|remedy| format!("\n{}", remedy.arguments.join(" ")));
+            let remedies = faults.remedies.iter().map(|remedy| format!("\n{}", typed(remedy)));
             faults.lines("file") + &remedies.collect::<String>()
         })
     }
 
     fn try_import(&mut self, file: &[u8], options: &Options) -> Result<String, Faults> {
         let items = self.items();
-        let sheet = Sheet::open(file, options)?;
-        let mut notes = sheet.notes().to_vec();
-        let entries = sheet.entries(Pricing::Store(Currency::from_code("EUR")))?;
-        notes.extend([&entries.summary[..], &entries.notes].concat());
-        let plan = Plan::new(entries, &items, Existing::Update, true)?;
+        let (entries, mut notes) = entries(file, &for_catalogue(options), euros())?;
+        let plan = Plan::new(entries, &items)?;
+        notes.extend(plan.notes.iter().map(|note| worded(note, plan.places())));
         for count in plan.counts {
             let mut row = CountRow::new(count.before.item_number, count.on_hand);
             row.if_on_hand = Some(count.condition);
@@ -73,12 +104,7 @@ impl Shop {
         for step in plan.releases.into_iter().chain(plan.steps) {
             self.apply(Action::ImportItems { items: vec![step.row], existing: Existing::Update });
         }
-        Ok(format!(
-            "{}\nunknown {:?}\nrepeated {:?}",
-            [notes, plan.notes].concat().join("\n"),
-            plan.unknown,
-            plan.repeated_skus
-        ))
+        Ok(format!("{}\nunknown {:?}\nrepeated {:?}", notes.join("\n"), plan.unknown, plan.repeated_skus))
     }
 
     fn items(&self) -> Vec<StoredItem> {
@@ -90,6 +116,7 @@ impl Shop {
             topic: details.item.topic.to_string(),
             cost: details.item.cost,
             quantity: details.item.quantity,
+            revision: 0,
             held: 0,
             committed: 0,
             owed: 0,

@@ -13,7 +13,7 @@ fn refusal(file: &str) -> Faults {
 fn answers(file: &str) -> Vec<Vec<String>> {
     let mut first = refusal(file);
     let further = std::mem::take(&mut first.further);
-    let answer = |one: &item_files::Remedy| one.arguments.join(" ") + if one.is_suggested { " *" } else { "" };
+    let answer = |one: &item_files::Remedy| crate::typed(one) + if one.is_suggested { " *" } else { "" };
     [first].iter().chain(&further).map(|question| question.remedies.iter().map(answer).collect()).collect()
 }
 
@@ -34,7 +34,10 @@ fn a_lone_sale_price_is_the_price_and_a_tax_code_is_not() {
     let file = "Item name*,Chapter,Sale price,Purchase price,Stock\nPad,4820,120,64,16\nPen,,60,50,6\n";
     gives(file, "skipped, but could be the price: \"Chapter\" (4820)", &["Pad|Other||12000|16", "Pen|Other||6000|6"]);
     let partly = file.replace(",60,", ",,");
-    assert_eq!(answers(&partly), [["--column price=Sale price", "--column price=Chapter", "--column price="]]);
+    assert_eq!(
+        answers(&partly),
+        [["--column price=Sale price", "--column price=Chapter", "--column price=Purchase price", "--column price="]]
+    );
 }
 
 #[test]
@@ -58,11 +61,7 @@ fn a_column_is_suggested_only_if_its_name_and_its_values_fit() {
     }
     let file = "SKU,Name,Price,Einheit\nA,a,9,10\nB,b,9,10\nC,c,9,5\nD,d,9,1\nE,e,9,2\n";
     assert_eq!(refusal(file).remedies[0].examples, ["10", "5", "1"]);
-    gives(
-        "No.,Name,Price\n1,Mug,9\n2,Pot,8\n",
-        "stock: no column",
-        &["Mug|Other||900|untracked", "Pot|Other||800|untracked"],
-    );
+    gives("No.,Name,Price\n1,Mug,9\n2,Pot,8\n", "stock: no column", &["Mug|Other||900|0", "Pot|Other||800|0"]);
 }
 
 #[test]
@@ -76,7 +75,7 @@ fn litres_need_not_be_the_stock() {
     let file = "Name;Menge;Preis\nLimo;0,33;2,00\nSaft;1;3,00\n";
     assert_eq!(answers(file), [["--fractions down", "--bad-rows skip", "--column quantity="]]);
     let options = Options { translates: true, ..with_columns(&["quantity="]) };
-    gives_with(file, &options, &["Limo|Other||200|untracked", "Saft|Other||300|untracked"]);
+    gives_with(file, &options, &["Limo|Other||200|0", "Saft|Other||300|0"]);
 }
 
 #[test]
@@ -105,28 +104,28 @@ fn every_import_has_its_columns_and_sums() {
 }
 
 #[test]
-fn an_empty_stock_and_a_trade_price_are_warned_of() {
+fn an_empty_stock_is_zero_and_a_trade_price_is_a_question() {
     let file = "SKU,Name,Unit Price,RRP,Stock\nA,Mug,4.10,9.99,3\nB,Pot,5,12,\n";
-    let notes = gives_with(file, &Options::default(), &["Mug|Other|A|410|3", "Pot|Other|B|500|untracked"]);
-    says(
-        &notes,
-        "warning: \"Unit Price\" is taken as the price, but it may be what the shop pays, because \"RRP\" is higher",
-    );
-    says(&notes, "warning: new items whose stock is not tracked");
+    assert_eq!(answers(file), [["--column price=RRP", "--column price=Unit Price", "--column price="]]);
+    let chosen = with_columns(&["price=Unit Price"]);
+    let notes = gives_with(file, &chosen, &["Mug|Other|A|410|3", "Pot|Other|B|500|0"]);
+    says(&notes, "warning: new items without a quantity, tracked at 0");
+    let unlimited = Options { blank_stock: Some(BlankStock::Untracked), ..chosen };
+    gives_with(file, &unlimited, &["Mug|Other|A|410|3", "Pot|Other|B|500|untracked"]);
     let options = Options { blank_stock: Some(BlankStock::Zero), ..with_columns(&["price=RRP"]) };
     assert!(!gives_with(file, &options, &["Mug|Other|A|999|3", "Pot|Other|B|1200|0"]).contains("warning"));
     assert!(!Shop::default().import(file.replace("Unit Price", "Selling price")).unwrap().contains("shop pays"));
 }
 
 #[test]
-fn unlisted_items_are_warned_of_and_virtual_ones_need_no_shipping() {
+fn unlisted_items_are_off_sale_and_virtual_ones_need_no_shipping() {
     let shopify = "Handle,Title,Variant Price,Variant Requires Shipping,Status\nmug,Mug,1.00,true,unlisted\nbook,Book,9.00,false,active\n";
     let woo = "ID,Type,Name,Regular price,Stock\n1,\"simple, downloadable\",Mug,1,1\n2,\"simple, downloadable, virtual\",Book,9,\n";
     for file in [shopify, woo] {
         let items = Shop::with(file).items();
         assert_eq!(items.iter().map(|item| item.profile.no_shipping).collect::<Vec<_>>(), [false, true]);
     }
-    says(&Shop::default().import(shopify).unwrap(), "but can be bought there, and are listed here: 1 (line 2)");
+    gives(shopify, "does not list in public, not on sale: 1 (line 2)", &["Mug|Other||100|0|off", "Book|Other||900|0"]);
 }
 
 #[test]
@@ -145,10 +144,8 @@ fn an_export_does_not_revert_a_later_change_unnoticed() {
     shop.import("item_number,sku,name,price\n2,B,Pot,8\n").unwrap();
     says(&shop.import_with(&edited, &keep).unwrap(), "changed since the export: 1\n  line 2: \"Mug\"");
     assert_eq!(shop.rows(), ["Mug|Other|A|1000|4", "Pot|Other|B|850|2"]);
-    says(
-        &shop.import(&edited).unwrap(),
-        "since the export (--changed-items keep leaves them out): 1\n  line 2: \"Mug\"",
-    );
+    says(&shop.import(&edited).unwrap_err(), "file:2: \"Mug\" has changed since the export");
+    shop.import_with(&edited, &Options { changed_items: Some(ChangedItems::Overwrite), ..keep }).unwrap();
     assert_eq!(shop.rows(), ["Mug|Other|A|900|4", "Pot|Other|B|850|2"]);
 }
 

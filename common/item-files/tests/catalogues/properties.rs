@@ -2,7 +2,7 @@
 
 use catalog_model::v2::Profile;
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
-use item_files::{Options, Sheet, StoredItem};
+use item_files::{Options, StoredItem};
 use money::Decimal;
 use proptest::{
     collection::{btree_map, vec},
@@ -135,7 +135,7 @@ fn fuzz_catalogues() {
         (select(&[SHOPIFY, WOO, SQUARE, FEED, OWN, WIX, SQUARESPACE, BIGCOMMERCE, LIGHTSPEED, EBAY]), spoilings()),
         |(good, spoilings)| {
             let (mut shop, bad) = (Shop::with(good), spoil(good.into(), &spoilings));
-            frugal(paid_by(bad.len()), || drop(Sheet::open(&bad[..], &Options::default())));
+            frugal(paid_by(bad.len()), || drop(crate::entries(&bad, &Options::default(), crate::euros())));
             let message = shop.import(&bad).unwrap_or_else(|why| why);
             assert!(!message.contains(|c: char| c.is_control() && c != '\n'), "{message:?}");
         },

@@ -136,13 +136,13 @@ fn a_translated_woocommerce_export_is_read_by_its_names_or_by_the_order_of_its_c
 }
 
 #[test]
-fn categories_and_titles_are_plain_and_hidden_products_are_named() {
+fn categories_and_titles_are_plain_and_hidden_products_are_off_sale() {
     let square = "Token,Item Name,Variation Name,Categories,Price,Square Online Item Visibility,Current Quantity Pier\n\
                   A,Fork,Regular,\"Table, Table > Steel\",2.00,hidden,1\n\
                   B,Tag,Regular,Gifts (ABCDEFGHIJKLMNOPQRSTUVWX),1.00,unavailable,1\n";
-    gives(square, "hidden", &["Fork|Table||200|1", "Tag|Gifts||100|1|off"]);
+    gives(square, "does not list", &["Fork|Table||200|1|off", "Tag|Gifts||100|1|off"]);
     let woo = "ID,Type,Name,Visibility in catalog,Stock,Regular price,Categories\n1,simple,Oil &amp; salt,hidden,2,3,\"A > B, C\"\n";
-    gives(woo, "hidden", &["Oil & salt|A > B||300|2"]);
+    gives(woo, "does not list", &["Oil & salt|A > B||300|2|off"]);
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn feeds_are_read_however_they_begin() {
         format!("<!-- made at night -->\n{feed}").into_bytes(),
         feed.replace("<title>Jam</title>", structured).into_bytes(),
     ] {
-        gives(file, "Google", &["Jam|Other|K|300|untracked"]);
+        gives(file, "Google", &["Jam|Other|K|300|0"]);
     }
 }
 

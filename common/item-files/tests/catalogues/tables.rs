@@ -8,7 +8,7 @@ use crate::{Shop, gives, says};
 #[test]
 fn numbers_are_counts_and_only_words_are_flags() {
     gives("SKU,Name,Price,In Stock\nA,Clock,9,1\nB,Vase,5,0\n", "", &["Clock|Other|A|900|1", "Vase|Other|B|500|0"]);
-    let rows = ["Clock|Other|A|900|untracked", "Vase|Other|B|500|0"];
+    let rows = ["Clock|Other|A|900|0", "Vase|Other|B|500|0"];
     gives("SKU,Name,Price,In Stock\nA,Clock,9,yes\nB,Vase,5,no\n", "", &rows);
     gives("SKU,Name,Price,Current Stock\nA,Clock,9,2\n", "", &["Clock|Other|A|900|2"]);
 }
@@ -17,12 +17,12 @@ fn numbers_are_counts_and_only_words_are_flags() {
 fn a_sale_price_applies_if_it_is_switched_on_and_lower() {
     let file = "Title,SKU,Price,Sale Price,On Sale,Stock,Visible\nPan,P,9,1,No,3,Yes\nPot,Q,8,7,Yes,2,No\n";
     gives(file, "", &["Pan|Other|P|900|3", "Pot|Other|Q|700|2|off"]);
-    gives("SKU,Name,Price,Sale Price\nP,Pan,9,11\n", "", &["Pan|Other|P|900|untracked"]);
+    gives("SKU,Name,Price,Sale Price\nP,Pan,9,11\n", "", &["Pan|Other|P|900|0"]);
 }
 
 #[test]
 fn codes_and_foreign_ids_are_kept() {
-    gives("Item Number,Name,Price\n0042,Pan,9\n", "", &["Pan|Other|0042|900|untracked"]);
+    gives("Item Number,Name,Price\n0042,Pan,9\n", "", &["Pan|Other|0042|900|0"]);
     assert_eq!(Shop::with("Item Number,Name,Price\n310000000007,Pan,9\n").items()[0].item_number, 1);
 }
 
@@ -136,7 +136,7 @@ fn one_cause_in_many_rows_is_said_once() {
 #[test]
 fn a_numbered_row_is_blank_only_without_values_that_are_read() {
     let file = "No.,Name,Price,Unit\n1.0,Pan,9,piece\n2.0,,,piece\n3.0,,,piece\n";
-    gives(file, "only a running number, which are not items: 2", &["Pan|Other||900|untracked"]);
+    gives(file, "only a running number, which are not items: 2", &["Pan|Other||900|0"]);
     says(&Shop::default().import(file.replace("2.0,,,", "2.0,,8,")).unwrap_err(), "file:3");
 }
 

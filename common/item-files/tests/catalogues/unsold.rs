@@ -1,10 +1,7 @@
 //! Exports of untracked items whose sales have left fewer units than their quantity says.
 
-use catalog_model::{
-    Existing,
-    v2::{Location, LocationStock},
-};
-use item_files::{AllLocations, Currency, ExportColumns, For, Options, Plan, Pricing, Sheet, StoredItem};
+use catalog_model::v2::{Location, LocationStock};
+use item_files::{AllLocations, Currency, ExportColumns, For, Options, Plan, StoredItem};
 use money::Decimal;
 
 use crate::{Shop, gives, says};
@@ -44,9 +41,8 @@ fn export(item: &StoredItem, reader: For, prices: Option<Decimal>) -> String {
 }
 
 fn plan<'a>(file: &str, options: &Options, store: &'a [StoredItem]) -> Plan<'a> {
-    let sheet = Sheet::open(file.as_bytes(), options).unwrap();
-    let entries = sheet.entries(Pricing::Store(Currency::from_code("EUR"))).unwrap();
-    Plan::new(entries, store, Existing::Update, true).unwrap()
+    let (entries, _) = crate::entries(file.as_bytes(), &crate::for_catalogue(options), crate::euros()).unwrap();
+    Plan::new(entries, store).unwrap()
 }
 
 fn counts(file: &str, item: StoredItem) -> Vec<u64> {

@@ -30,7 +30,10 @@ fn absent_columns_change_nothing_and_make_nothing_free() {
 #[test]
 fn skus_can_be_swapped_but_renumbered_rows_are_refused() {
     let mut shop = Shop::with("id,sku,name,price,qty\n1,A,Shirt,1,1\n2,B,Coat,2,2\n");
-    says(&shop.import("id,sku,name\n1,C,Hat\n2,A,Shirt\n3,B,Coat\n").unwrap_err(), "renumbered");
+    says(
+        &shop.import("id,sku,name\n1,C,Hat\n2,A,Shirt\n3,B,Coat\n").unwrap_err(),
+        "the key is that of item 2 (Coat), but the SKU is that of item 1",
+    );
     shop.import("id,sku,name\n1,B,Shirt\n2,A,Coat\n").unwrap();
     assert_eq!(shop.rows(), ["Shirt|Other|B|100|1", "Coat|Other|A|200|2"]);
 }

@@ -56,7 +56,7 @@ fn xlsx_with(cells: &str, strings: &str) -> Vec<u8> {
 fn workbooks_are_read_exactly_and_within_limits() {
     let number = "office:value-type='float' office:value='19.99'";
     for file in [xlsx("19.990000000000002", 0), ods(number, 1)] {
-        assert_eq!(Shop::with(file).rows(), ["A|Other|A|1999|untracked"]);
+        assert_eq!(Shop::with(file).rows(), ["A|Other|A|1999|0"]);
     }
     for (file, why) in [
         (xlsx("1.234", 0), "more decimals"),
@@ -69,9 +69,27 @@ fn workbooks_are_read_exactly_and_within_limits() {
 }
 
 #[test]
+fn a_stray_cell_far_away_is_named_as_the_cause() {
+    let cell = "<table:table-cell office:value-type='string'><text:p>x</text:p></table:table-cell>";
+    let content = format!(
+        "<office:document-content><table:table table:name='s'><table:table-row>{cell}</table:table-row>\
+         <table:table-row table:number-rows-repeated='899998'/><table:table-row>\
+         <table:table-cell table:number-columns-repeated='701'/>{cell}</table:table-row></table:table></office:document-content>"
+    );
+    let file = archive(&[
+        ("mimetype", "application/vnd.oasis.opendocument.spreadsheet"),
+        ("META-INF/manifest.xml", "<m/>"),
+        ("content.xml", &content),
+    ]);
+    let refusal = fuzzing::frugal(1 << 20, || Shop::default().import(&file)).unwrap_err();
+    says(&refusal, "the cell ZZ900000 has a value far from the others");
+    assert!(!refusal.contains("save it again"), "{refusal}");
+}
+
+#[test]
 fn only_the_cells_that_are_read_must_have_values() {
     let file = xlsx_with("<c><v>2</v></c><c t='e'><v>#SPILL!</v></c>", "<sst/>");
-    assert_eq!(Shop::with(file).rows(), ["A|Other|A|200|untracked"]);
+    assert_eq!(Shop::with(file).rows(), ["A|Other|A|200|0"]);
     let refusal = Shop::default().import(xlsx_with("<c><f>1+1</f><v></v></c>", "<sst/>")).unwrap_err();
     ["C3", "save"].iter().for_each(|words| says(&refusal, words));
 }

@@ -1,10 +1,10 @@
 //! Generated items in all supported formats are read back unchanged, or refused with a reason.
 
 use fuzzing::fuzz;
-use item_files::{Row, write_header, write_row};
+use item_files::{write_header, write_row};
 use proptest::{collection::vec, prelude::*, sample::select};
 
-use crate::{read, row, utf16};
+use crate::{Row, read, row, utf16};
 
 /// The format of a file.
 #[derive(Debug, Clone)]
@@ -108,8 +108,13 @@ fn items_in_any_format_are_read_or_refused_with_a_reason() {
                 // The reader converts line breaks that equal the end of a row, and removes an apostrophe before a
                 // formula.
                 let is_told = remarks.iter().any(|remark| remark.contains("apostrophe"));
-                let bare =
-                    |text: &str| if is_told { text.trim_start_matches('\'').to_owned() } else { text.to_owned() };
+                // A blank topic is no topic.
+                let is_blank = |text: &str| text.chars().all(|c| c.is_whitespace() || matches!(c, '\0' | '\u{feff}'));
+                let bare = |text: &str| match text {
+                    _ if is_blank(text) => String::new(),
+                    _ if is_told => text.trim_start_matches('\'').to_owned(),
+                    _ => text.to_owned(),
+                };
                 let converted = |text: &str| {
                     if form.row_end == "\n" { bare(text) } else { bare(&text.replace(form.row_end, "\n")) }
                 };

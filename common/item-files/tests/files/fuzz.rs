@@ -15,10 +15,11 @@ fn fuzz_files() {
         assert_eq!(read(&good).expect("a good file").0.len(), 2);
         let bad = spoil(good, &spoilings);
         match frugal(paid_by(bad.len()), || read(&bad)) {
+            // A damaged header makes another kind of table, which may lack any of the values.
             Ok((rows, _)) => assert!(rows.iter().all(|row| {
-                (1..=MAX_NUMBER).contains(&row.item_number)
-                    && (1..=MAX_TITLE).contains(&row.title.len())
-                    && (1..=MAX_TOPIC).contains(&row.topic.len())
+                row.item_number <= MAX_NUMBER
+                    && row.title.len() <= MAX_TITLE
+                    && row.topic.len() <= MAX_TOPIC
                     && row.cost.max(row.quantity) <= MAX_NUMBER
             })),
             Err((line, why)) => assert!(line > 0 && !why.contains(char::is_control), "{why:?}"),

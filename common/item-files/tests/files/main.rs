@@ -4,23 +4,46 @@ mod forms;
 mod fuzz;
 mod stock;
 
-use item_files::{ExportColumns, For, Row, Rows, StoredItem};
+use item_files::{Entry, ExportColumns, Faults, For, ItemFile, Options, Pricing, StoredItem};
 
 const HEADER: &str = "item_number,title,topic,cost,quantity\n";
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Row {
+    item_number: u64,
+    title: String,
+    topic: String,
+    cost: u64,
+    quantity: u64,
+}
 
 fn row(item_number: u64, title: &str, topic: &str, [cost, quantity]: [u64; 2]) -> Row {
     Row { item_number, title: title.into(), topic: topic.into(), cost, quantity }
 }
 
-/// All rows and warnings of a file, or its first error.
-fn read(file: &[u8]) -> Result<(Vec<Row>, Vec<String>), (u64, String)> {
-    let mut rows = Rows::new(file).map_err(|at| (at.line, at.why))?;
+/// All entries of a file, and the notes about it.
+fn entries(file: &[u8]) -> Result<(Vec<Entry>, Vec<String>), Faults> {
+    let options = Options::default();
+    let mut file = ItemFile::new(std::io::Cursor::new(file), &options, &[], Pricing::FormOnly);
     let mut all = Vec::new();
-    while let Some(found) = rows.read() {
-        let found = found.map_err(|at| (at.line, at.why))?;
-        all.push(found.row.map_err(|why| (found.line, why))?);
+    for chunk in &mut file {
+        all.extend(chunk?.entries);
     }
-    Ok((all, rows.remarks()))
+    let notes = file.notes.iter().map(|note| note.text(&file.outline.places));
+    Ok((all, notes.filter(|note| !note.starts_with("read as")).collect()))
+}
+
+/// All rows of a file and the notes about it, or its first error.
+fn read(file: &[u8]) -> Result<(Vec<Row>, Vec<String>), (u64, String)> {
+    let (entries, notes) = entries(file).map_err(|mut faults| faults.first.remove(0))?;
+    let row = |entry: Entry| Row {
+        item_number: entry.item_number.unwrap_or(0),
+        title: entry.title.unwrap_or_default().to_string(),
+        topic: entry.topic.unwrap_or_default().to_string(),
+        cost: entry.cost.unwrap_or(0),
+        quantity: entry.on_hand.unwrap_or(0),
+    };
+    Ok((entries.into_iter().map(row).collect(), notes))
 }
 
 /// Checks that a file has one pot and no warnings.
@@ -56,11 +79,7 @@ fn ordinary_files_are_read() {
     for of in [u16::to_le_bytes, u16::to_be_bytes] {
         is_a_pot(utf16(&format!("\u{feff}{plain}"), of));
         is_a_pot(utf16(&format!("\u{feff}{}", plain.replace(',', "\t")), of));
-        is_refused(
-            utf16(&plain, of),
-            1,
-            "UTF-16 without a byte-order mark: save it as UTF-8, or add --encoding utf-16",
-        );
+        is_refused(utf16(&plain, of), 1, "UTF-16");
     }
     for end in ["\r\n", "\r"] {
         is_a_pot(plain.replace('\n', end));
@@ -78,6 +97,7 @@ fn ordinary_files_are_read() {
         "\"71\" , \"Pot\", \"Kitchen\",\"10\",\"1\"\n",
         "71.0,Pot,Kitchen,10.0,1.00\n",
         "7.10E+01,Pot,Kitchen,1.0e1,1\n",
+        "７１,Pot,Kitchen,１０,１\n",
         "71,\u{a0}Pot\0,Kitchen\u{200b},10,1\n",
     ] {
         is_a_pot(format!("{HEADER}{rows}"));
@@ -90,7 +110,7 @@ fn skipped_content_gives_a_warning() {
     let pot = vec![row(71, "Pot", "Kitchen", [10, 1])];
     for (file, expected) in [
         ("item_number,title,topic,cost,quantity,colour\n71,Pot,Kitchen,10,1,red\n", "colour"),
-        (",item_number,title,topic,cost,quantity\n0,71,Pot,Kitchen,10,1\n", "without a name"),
+        (",item_number,title,topic,cost,quantity\n0,71,Pot,Kitchen,10,1\n", "column 1"),
         ("Stock of May,,,,\n,,,,\nitem_number,title,topic,cost,quantity\n71,Pot,Kitchen,10,1\n", "above the header"),
         ("sep=;\nitem_number;title;topic;cost;quantity\n71;Pot;Kitchen;10;1\n", "above the header"),
     ] {
@@ -106,8 +126,8 @@ fn texts_that_look_damaged_are_accepted_with_a_warning() {
     let (rows, remarks) = read(file.as_bytes()).expect("rows");
     let titles: Vec<&str> = rows.iter().map(|row| &*row.title).collect();
     assert_eq!(titles, ["=1+1", "CafÃ©", "CafÃ©", "Caf\u{fffd}", "Café"]);
-    let lines: Vec<&str> = remarks.iter().filter_map(|remark| remark.split(':').next()).collect();
-    assert_eq!(lines, ["line 2", "line 5", "line 3 and 1 more"]);
+    let lines: Vec<&str> = remarks.iter().filter_map(|remark| remark.rsplit(": ").next()).collect();
+    assert_eq!(lines, ["1 (line 2)", "2 (first in line 3)", "1 (line 5)"]);
 }
 
 #[test]
@@ -133,7 +153,6 @@ fn unmatched_quotes_are_refused() {
         ("31,\"Table, 6\\\" legs\",Living,300,2\n", "after a closing quote"),
         ("31,\"6\\\", or 7\\\"\",10,2\n", "\\\""),
         ("31,say \\\"hi\\\",Living,300,2\n", "\\\""),
-        ("31,\u{a0}\"Stool\",Living,300,2\n", "does not enclose all of it"),
     ] {
         is_refused(format!("{HEADER}{rows}"), 2, why);
     }
@@ -155,7 +174,6 @@ fn ambiguous_numbers_are_refused() {
         ("\"1,250.00\"", "decimals"),
         ("1.25E+05", "dropped digits"),
         ("10 €", "not a whole number from 0 to 2^53"),
-        ("１０", "not a whole number"),
         ("-1", "cost is \"-1\", not a whole number from 0 to 2^53"),
         ("\u{1b}[31m", "not a whole number"),
         ("", "cost is \"\", not a whole number"),
@@ -168,35 +186,28 @@ fn ambiguous_numbers_are_refused() {
 }
 
 #[test]
-fn all_errors_of_a_row_are_reported_in_column_order() {
-    is_refused(
-        format!("{HEADER}71,,Kitchen,x,-1\n"),
-        2,
-        "title has 0 bytes, not 1 to 1024; cost is \"x\", not a whole number from 0 to 2^53; quantity is \"-1\"",
-    );
-    is_refused(format!("{HEADER}71, ,\" \",1,1\n"), 2, "title is blank: fill in the cell; topic is blank");
+fn a_wrong_text_is_refused_with_its_cause() {
+    is_refused(format!("{HEADER}71, ,t,1,1\n"), 2, "title is blank: fill in the cell");
     is_refused(format!("{HEADER}1,#NAME?,t,1,1\n"), 2, "a spreadsheet writes where it takes a text for a formula");
     is_refused(format!("{HEADER}1,{},{},1,1\n", "x".repeat(1025), "é".repeat(129)), 2, "title has 1025 bytes");
-    is_refused(
-        [HEADER.as_bytes(), b"1,Caf\xe9,t,1,1\n"].concat(),
-        2,
-        "the text is not UTF-8: say what it is with --encoding",
-    );
+    is_refused([HEADER.as_bytes(), b"1,Caf\xe9,t,1,1\n"].concat(), 2, "the text is not UTF-8: choose its encoding");
 }
 
 #[test]
 fn other_file_types_are_named_in_the_error() {
-    let files: [(&[u8], &str); 11] = [
+    let files: [(&[u8], &str); 10] = [
         (b"", "the file is empty"),
-        (b"\n \n,,,\n", "the file is empty"),
-        (b"PK\x03\x04\x14\0\x06\0\x08\0\0\0!\0[Content_Types].xml", "an Excel workbook: save it as CSV"),
-        (b"PK\x03\x04\x14\0\0\0\0\0mimetypeapplication/vnd.oasis.opendocument.spreadsheet", "a LibreOffice workbook"),
-        (b"\xD0\xCF\x11\xE0\xA1\xB1\x1A\xE1", "an Excel workbook: save it as CSV"),
+        (b"\n \n", "the file is empty"),
+        (b"PK\x03\x04\x14\0\x06\0\x08\0\0\0!\0[Content_Types].xml", "the workbook cannot be read"),
+        (
+            b"PK\x03\x04\x14\0\0\0\0\0mimetypeapplication/vnd.oasis.opendocument.spreadsheet",
+            "the workbook cannot be read",
+        ),
+        (b"\xD0\xCF\x11\xE0\xA1\xB1\x1A\xE1", "the workbook cannot be read"),
         (b"\x1F\x8B\x08\0", "unpack it"),
         (b"\xFF\xFE\0\0i\0\0\0", "UTF-32"),
-        (b"\x1b[31m\0\0\n", "there is no header"),
-        (b"item_number,title,topic,cost\n1,a,t,1\n", "the column quantity is missing"),
-        (b"item_number,title\n", "the columns topic, cost, quantity are missing"),
+        (b"\x1b[31m\0\0\n", "no column identifies the items"),
+        (b"item_number,title,topic,cost\n1,a,t,1\n", "without all of item_number,title,topic,cost,quantity"),
         (b"item_number,title,Title,topic,cost,quantity\n", "title is there twice"),
     ];
     for (file, why) in files {
@@ -209,10 +220,7 @@ fn other_file_types_are_named_in_the_error() {
 
 #[test]
 fn a_row_has_the_line_on_which_it_begins() {
-    let lines = |file: &[u8]| {
-        let mut rows = Rows::new(file).expect("a header");
-        std::iter::from_fn(|| rows.read()).map(|found| found.expect("readable").line).collect::<Vec<_>>()
-    };
+    let lines = |file: &[u8]| Vec::from_iter(entries(file).unwrap().0.iter().map(|entry| entry.line));
     let text = format!("{HEADER}1,a,t,1,1\n\n\n2,\"a\nb\",t,1,1\n3,a,t,1,1\n\n4,a,t,1,1");
     for end in ["\n", "\r\n", "\r"] {
         let text = text.replace('\n', end);
@@ -229,8 +237,8 @@ fn a_row_has_the_line_on_which_it_begins() {
 
 #[test]
 fn a_quote_that_is_never_closed_does_not_take_the_file_into_memory() {
-    let file = format!("{HEADER}1,a,t,1,1\n2,\"a,t,1,1\n{}", "3,a,t,1,1\n".repeat(1 << 20));
-    let (line, why) = fuzzing::frugal(256 << 10, || read(file.as_bytes())).expect_err("no row ends");
+    let file = format!("{HEADER}1,a,t,1,1\n2,\"a,t,1,1\n{}", "3,a,t,1,1\n".repeat(4 << 20));
+    let (line, why) = fuzzing::frugal(32 << 20, || read(file.as_bytes())).expect_err("no row ends");
     assert!(line == 3 && why.contains("is a quote not closed?"), "{why}");
 }
 

@@ -1,6 +1,6 @@
 //! The columns `held`, `on_hand` and `per_customer`, and the largest numbers.
 
-use item_files::{ExportColumns, For, Rows, StoredItem};
+use item_files::{ExportColumns, For, StoredItem};
 
 use crate::{HEADER, is_refused, read};
 
@@ -10,9 +10,7 @@ fn file(columns: &str, cells: &str) -> String {
 
 /// The units on hand and the limit of each row.
 fn stock(file: &[u8]) -> Vec<(u64, Option<u64>)> {
-    let mut rows = Rows::new(file).expect("a header");
-    let next = || Some((rows.read()?.expect("readable").row.expect("valid").quantity, rows.per_customer()));
-    std::iter::from_fn(next).collect()
+    crate::entries(file).unwrap().0.iter().map(|entry| (entry.on_hand.unwrap(), entry.per_customer.flatten())).collect()
 }
 
 #[test]
@@ -29,10 +27,8 @@ fn units_on_hand_include_held_units() {
     ] {
         assert_eq!(stock(file(columns, cells).as_bytes()), [expected], "{columns}: {cells}");
     }
-    for (columns, remark) in [("quantity,held", "quantity plus held"), ("on_hand,held", "held was skipped")] {
-        let (_, remarks) = read(file(columns, "5,3").as_bytes()).expect("valid");
-        assert!(remarks.concat().contains(remark), "{remarks:?}");
-    }
+    let (_, remarks) = read(file("quantity,held", "5,3").as_bytes()).expect("valid");
+    assert!(remarks.concat().contains("quantity plus held"), "{remarks:?}");
 }
 
 #[test]
@@ -48,7 +44,7 @@ fn ambiguous_stock_is_refused() {
     ] {
         is_refused(file(columns, cells), 2, why);
     }
-    is_refused(file("held", "3"), 1, "the column quantity is missing");
+    is_refused(file("held", "3"), 1, "without all of item_number,title,topic,cost,quantity");
     is_refused(file("quantity,held,Held", "2,3,3"), 1, "the column held is there twice");
 }
 

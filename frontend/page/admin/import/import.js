@@ -1,10 +1,14 @@
 //! The import page, where the user chooses a file, checks its reading and its preview, and runs the import.
 
 import { h, setAttr, setText } from "../../shared/dom.js";
+import { earlierCard } from "./earlier.js";
 import { previewCard, questionsCard } from "./preview.js";
 import { readingCard, recalledNotice, resetButton } from "./reading-card.js";
+import { ImportRecord } from "./record.js";
 import { carryOut, stillHolds } from "./run.js";
 import { CONTROLS } from "./terms.js";
+import { offerUndo } from "./undo.js";
+import { savedImports } from "./undo-files.js";
 import { Upload } from "./upload.js";
 import { patch } from "../store/live.js";
 import { Problem } from "../store/requests.js";
@@ -16,7 +20,9 @@ import { actions, button, card } from "../ui/widgets.js";
 
 /** The pause between a change and its preview, so that the arrow keys in a menu do not upload the file at each step. */
 const PAUSE_MS = 200;
+const UNSAVED = "This browser’s storage is full or blocked, so it cannot keep the undo. If you import the file, download its undo file at the end.";
 const MORE_OPTIONS = ["decimal", "encoding", "headers", "fractions", "round_prices", "unknown_status", "price_words", "stock_words", "bad_values",
+  "long_titles", "differing_prices", "end_holds", "accept_shortage",
   "zero_price", "separate_rows", "identical_rows", "extra_cells", "blank_stock", "changed_items", "bad_rows", "locations", "count", "arrived"];
 
 /** @type {(options: ImportOptions) => HTMLElement} */
@@ -24,10 +30,9 @@ const optionsCard = (options) => card("Options", null, options.optionControls(["
   h("details", {}, h("summary", {}, "More options"), options.optionControls(MORE_OPTIONS)));
 
 /** @type {(preview: Preview, options: ImportOptions) => Child} */
-function existingCard({ updated, kept, questions, meanings }, options) {
-  const isNeeded = updated + kept > 0 || options.values.existing !== "update" || options.values.stock || (questions.length > 0 && "quantity" in meanings);
-  if (!isNeeded) return null;
-  return card("Items that exist already", null, options.optionControls(["existing", "stock"], questions), options.isDelivery && options.deliveryControl());
+function purposeCard({ updated, kept, questions }, options) {
+  const isNeeded = updated + kept > 0 || options.purpose || questions.some(({ code }) => code === "purpose");
+  return isNeeded && card("What the file is for", null, options.purposeControl(), options.isDelivery && options.deliveryControl());
 }
 
 /**
@@ -55,6 +60,8 @@ export function importPage(page) {
   const status = h("p", { role: "status" });
   const result = h("div", { class: "stack import", tabindex: -1 });
   const input = h("input", { type: "file", id: "import-file", name: "file", onchange: () => choose(input.files[0]) });
+  const earlier = h("div", { class: "stack" });
+  let canSaveUndo = true;
   let request = new AbortController();
   /** @type {Upload | undefined} */
   let upload;
@@ -65,6 +72,14 @@ export function importPage(page) {
   let shown;
   let hasUnfolded = false;
   page.signal.addEventListener("abort", () => request.abort());
+  listEarlier();
+
+  function listEarlier() {
+    savedImports().then((imports) => {
+      canSaveUndo = Boolean(imports);
+      patch(earlier, [earlierCard(imports ?? [], listEarlier)]);
+    }).catch(reportError);
+  }
 
   /** @param {File} [file] */
   function choose(file) {
@@ -111,8 +126,18 @@ export function importPage(page) {
       if (signal.aborted) return;
       const { preview } = answer;
       setText(status, preview.format ? `${file.name} is read as ${preview.format}.` : `${file.name} is not understood yet.`);
-      if (confirmed && stillHolds(confirmed, preview)) carryOut(confirmed, options.isDelivery, upload.confirm(), finish);
-      else {
+      if (preview.undoes) {
+        const record = new ImportRecord(preview.undoes, file.name.replace(/\.undo$/, ""), (await file.text()).split("\n"), false);
+        finish();
+        await offerUndo(record, listEarlier);
+      } else if (confirmed && stillHolds(confirmed, preview)) {
+        const record = await ImportRecord.begin(file.name, preview.position);
+        if (canSaveUndo && !record.isSaved) {
+          canSaveUndo = false;
+          return start(0);
+        }
+        carryOut(confirmed, record, { isDelivery: options.isDelivery, remarks: upload.confirm(), onClose: finish });
+      } else {
         shown = answer;
         show(upload, preview, Boolean(confirmed));
       }
@@ -128,6 +153,7 @@ export function importPage(page) {
 
   function finish() {
     choose();
+    listEarlier();
     input.focus();
   }
 
@@ -139,9 +165,10 @@ export function importPage(page) {
       isOpen && questionsCard(preview, options),
       readingCard(preview, options, !recalled && options.reading.isChosen && resetButton(reset)),
       optionsCard(options),
-      existingCard(preview, options),
+      purposeCard(preview, options),
       hasChanged && h("p", { class: "notice", role: "alert" }, "Not imported yet: the store has changed since the preview. Check this new one."),
-      !isOpen && previewCard(preview, options.isDelivery, confirm),
+      !isOpen && !canSaveUndo && h("p", { class: "notice", role: "alert" }, UNSAVED),
+      !isOpen && previewCard(preview, options, confirm),
     ]);
     const asksAboutReading = preview.questions.some(({ choices }) => choices[0]?.parameter in CONTROLS);
     const fold = result.querySelector(".reading");
@@ -150,10 +177,11 @@ export function importPage(page) {
     hasUnfolded = true;
   }
 
-  const intro = "CSV, Excel, OpenDocument or an XML feed: an export of Shopify, WooCommerce, Square, Wix, SumUp, Loyverse, Zoho and others, a table of your own, a stock count or a delivery note. You see a preview first.";
+  const intro = "CSV, Excel, OpenDocument or an XML feed: an export of Shopify, WooCommerce, Square, Wix, SumUp, Loyverse, Zoho and others, a table of your own, a stock count or a delivery note. You see a preview first, and you can undo the import.";
   return [
     page.title("Import"),
     card("File", null, h("p", { class: "muted" }, intro), h("label", { class: "file" }, input, "Choose a file"), status),
     result,
+    earlier,
   ];
 }

@@ -50,9 +50,11 @@ function columnRow({ name, key = name, examples = [], meanings = [] }, index, pr
   const meaning = (chosen === NONE ? undefined : chosen) ?? meanings[0] ?? NONE;
   // The server takes the first "=" for the end of a meaning.
   const ownName = title.replaceAll("=", "-");
-  const own = [[`option:${ownName}`, "Variant option, such as a size"], [`attribute:${ownName}`, "Attribute, under this name"]].filter(([one]) => !COMMON.has(one));
+  const own = [[`option:${ownName}`, "Variant option, such as a size"], [`attribute:${ownName}`, "Attribute, under this name"],
+    [`quantity:${ownName}`, "Quantity at a location with this name"]].filter(([one]) => !COMMON.has(one));
   const labelled = (/** @type {string[]} */ all) => all.map((one) => [one, meaningLabel(one)]);
-  const common = [...labelled([NONE, ...COMMON.keys()]), ...own];
+  const located = options.storeLocations.map(([code, place]) => [`quantity:${code}`, `Quantity at ${place}`]);
+  const common = [...labelled([NONE, ...COMMON.keys()]), ...located, ...own];
   const rare = labelled([...new Set([...(preview.reading?.fields ?? []), meaning])].filter((one) => !common.some(([known]) => known === one)));
   const onchange = withControl((menu) => {
     options.reading.assign(key, menu.value);
@@ -115,7 +117,7 @@ function rowsPart({ rows, header_row, sheets }, options) {
     h("label", { class: "choice" }, CONTROLS.header_row, h("select", { name: "header_row", onchange: onHeader }, menuEntries(choices, `${header_row ?? NONE}`))),
     h("ul", { class: "line-list", "aria-label": "Lines of the file" }, rows.map((row) => lineRow(row, rows, options))),
     h("label", { class: "switch", "data-key": "groups" }, h("input", { type: "checkbox", name: "groups", checked: options.reading.headings.hasGroups, onchange: onGroups }),
-      "Every row with a single text is a heading"),
+      "Every row with a single cell is a heading"),
     h("details", {}, h("summary", {}, "Mark other lines"), h("div", { class: "filters" }, read.map((sheet) => linesControl(sheet, options)))));
 }
 

@@ -43,10 +43,21 @@ export class Reading {
    * @type {{key: string, columns: Reading["columns"], declined: Set<string>, isBarcode: boolean} | undefined}
    */
   #before;
+  /**
+   * The chosen meanings by the columns' indexes, while another header gives the columns new keys.
+   * @type {({meaning: string, keepsGuess: boolean} | undefined)[]}
+   */
+  #byIndex = [];
 
   /** @param {Preview} preview */
   learn(preview) {
     this.preview = preview;
+    if (preview.columns.length > 0) {
+      this.#byIndex.splice(0).forEach((choice, index) => {
+        const column = preview.columns[index];
+        if (choice && column) this.columns.set(column.key ?? column.name, choice);
+      });
+    }
     const visible = preview.reading?.sheets ?? [];
     const hidden = preview.sheets.filter((name) => !visible.some((sheet) => sheet.name === name)).map((name) => ({ name }));
     this.sheets = preview.reading ? [...visible, ...hidden] : this.sheets.map((sheet) => ({ ...sheet, read: false }));
@@ -79,7 +90,7 @@ export class Reading {
    */
   answer(parameter, value) {
     if (parameter === "sheets" || parameter === "sheet") this.#chooseSheet(parameter === "sheet" ? value : "", parameter === "sheets");
-    else if (parameter === "header_row") this.#chooseHeader(value);
+    else if (parameter === "header_row") this.#moveHeader(value);
     else if (!this.preview) return;
     else if (parameter === "heading_rows") this.headings.answer(value);
     else this.#answerColumn(value.slice(0, value.indexOf("=")), value.slice(value.indexOf("=") + 1));
@@ -111,16 +122,21 @@ export class Reading {
     this.declined = new Set(this.#before.declined);
     // "other" only names what a known format does with the column, so choosing it takes the change back.
     if (meaning === "other") return;
-    this.#release(meaning);
+    this.#release(meaning, column.sheets);
     this.declined.delete(meaning);
     this.columns.set(key, { meaning, keepsGuess: this.#before.isBarcode && KEYS.includes(meaning) });
   }
 
-  /** @param {string} meaning */
-  #release(meaning) {
+  /**
+   * Takes a meaning from all columns, except those that have no values in any of `sheets`.
+   * @type {(meaning: string, sheets?: string[]) => void}
+   */
+  #release(meaning, sheets = undefined) {
     if (meaning === NONE) return;
     for (const [key, choice] of this.columns) {
-      if (choice.meaning === meaning) this.columns.set(key, { ...choice, meaning: NONE });
+      const own = this.preview?.columns.find((column) => column.key === key)?.sheets;
+      const isApart = sheets && own?.every((sheet) => !sheets.includes(sheet));
+      if (choice.meaning === meaning && !isApart) this.columns.set(key, { ...choice, meaning: NONE });
     }
   }
 
@@ -133,8 +149,19 @@ export class Reading {
     this.readsAllSheets = readsAll;
   }
 
+  /**
+   * Chooses another line of the same sheet as the header. The columns keep their meanings.
+   * @param {string} line
+   */
+  #moveHeader(line) {
+    const choices = this.preview?.columns.map(({ key, name }) => this.columns.get(key ?? name)) ?? this.#byIndex;
+    this.#chooseHeader(line);
+    this.#byIndex = choices;
+  }
+
   /** @param {string} line */
   #chooseHeader(line) {
+    this.#byIndex = [];
     this.headerRow = line;
     this.headings = new Headings();
     this.columns = new Map();

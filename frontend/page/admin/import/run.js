@@ -1,11 +1,12 @@
-//! Sends the requests of a preview that the user has confirmed.
+//! Sends the requests of a preview that the user has confirmed, and records them for an undo.
 
 import { count, h, many } from "../../shared/dom.js";
 import { BatchSize } from "./batch-size.js";
 import { runJob } from "../store/job.js";
-import { link } from "../ui/widgets.js";
+import { actions, button, link } from "../ui/widgets.js";
 import { skippedRowsButton } from "./preview.js";
 import { lineName } from "./terms.js";
+import { downloadButton, offerUndo } from "./undo.js";
 
 /** @typedef {import("../types.js").ImportPreview} Preview */
 /** @typedef {import("../store/requests.js").Problem} Problem */
@@ -16,7 +17,7 @@ const ASK_AGAIN = "The store has changed since the preview. Choose the file agai
  * @type {Record<string, string>}
  */
 const ADVICE = {
-  "below-held": "Wait until the holds have ended, or release them, then import it again.",
+  "below-held": ASK_AGAIN,
   "withdrawn-committed": "A withdrawn item with the same SKU has sold units that are not shipped yet. "
     + "Ship or cancel those orders, then import the file again. "
     + "Or leave all sold units out of the file’s quantities, "
@@ -27,77 +28,90 @@ const ADVICE = {
   "price-needed": ASK_AGAIN,
 };
 
-/**
- * The lines that were left out while the import ran.
- * @typedef {object} Skipped
- * @property {string[]} withdrawn their items are withdrawn
- * @property {string[]} moved their stock has changed since the preview
- */
+/** What is said about the rows that a refusal leaves out, by its code. The other rows are imported without them. */
+const LEFT_OUT = {
+  "no-such-item": "Skipped, because their items were withdrawn",
+  "stock-changed": "Count these again. Their stock has changed since the preview, so it was left alone",
+  "edit-conflict": "Check these. Somebody has changed their items since the preview, so they were left alone",
+};
 
 /**
- * @param {Preview["requests"][number]} request
- * @param {string[]} remarks
- * @param {Skipped} skipped
- * @param {BatchSize} batchSize
- * @returns {import("../store/job.js").Step}
+ * An import that is running.
+ * @typedef {object} Run
+ * @property {import("./record.js").ImportRecord} record
+ * @property {BatchSize} batchSize
+ * @property {string[]} remarks
+ * @property {Record<string, string[]>} leftOut the names of lines, by the keys of `LEFT_OUT`
+ * @property {number} added
  */
-function stepOf({ lines, sheets, key, ...write }, remarks, skipped, batchSize) {
+
+/** @type {(request: Preview["requests"][number], run: Run) => import("../store/job.js").Step} */
+function stepOf({ lines, sheets, key, ...write }, run) {
+  const member = write.path === "/v1/stock:batch" ? "counts" : "items";
   const nameOf = (/** @type {number} */ index) => lineName({ line: lines[index], sheet: sheets?.[index] });
   const only = (/** @type {(row: unknown, index: number) => boolean} */ isKept) => {
-    const member = write.path === "/v1/stock:batch" ? "counts" : "items";
     const body = { ...write.body, [member]: write.body[member].filter(isKept) };
     const rest = { ...write, lines: lines.filter(isKept), sheets: sheets?.filter(isKept), body };
-    return rest.lines.length ? [stepOf(rest, remarks, skipped, batchSize)] : [];
+    return rest.lines.length ? [stepOf(rest, run)] : [];
   };
-  const onRefusal = (/** @type {Problem} */ problem) => {
-    const isNamed = (/** @type {number} */ index) => write.body.counts[index].item_number === problem.facts.item_number;
-    const moved = problem.code === "stock-changed" ? lines.findIndex((_, index) => isNamed(index)) : -1;
-    if (moved >= 0) {
-      // The file's quantity would undo the sale or the delivery that has changed the stock.
-      skipped.moved.push(nameOf(moved));
-      return only((_, index) => !isNamed(index));
-    }
+  /** @type {number | undefined} */
+  let part;
+  const onSend = async (/** @type {string} */ key) => {
+    part ??= await run.record.send(key, { ...write, lines });
+  };
+  const onRefusal = async (/** @type {Problem} */ problem) => {
+    await run.record.settle(part ?? 0, null);
     /** @type {{index: number, why: string}[]} */
     const rows = problem.facts.items ?? [];
-    const withdrawn = rows.filter(({ why }) => why === "withdrawn").map(({ index }) => index);
-    if (withdrawn.length === 0) {
+    const isNamed = (/** @type {number} */ index) => (problem.code in LEFT_OUT ? write.body[member][index].item_number === problem.facts.item_number
+      : rows.some((row) => row.index === index && row.why === "withdrawn"));
+    const named = [...lines.keys()].filter(isNamed);
+    if (named.length === 0) {
       const index = problem.facts.index ?? rows[0]?.index;
       const advice = ADVICE[problem.code] ?? "Correct the file, then import it again.";
-      remarks.push(`${lines[index] ? `This is about ${nameOf(index)}. ` : ""}${advice}`);
+      run.remarks.push(`${lines[index] ? `This is about ${nameOf(index)}. ` : ""}${advice}`);
       throw problem;
     }
-    skipped.withdrawn.push(...withdrawn.map(nameOf));
-    return only((_, index) => !withdrawn.includes(index));
+    (run.leftOut[problem.code in LEFT_OUT ? problem.code : "no-such-item"] ??= []).push(...new Set(named.map(nameOf)));
+    return only((_, index) => !named.includes(index));
   };
-  const step = { write, key, size: lines.length, onRefusal };
-  if (write.path !== "/v1/items:batch") return step;
+  const isItems = write.path === "/v1/items:batch";
+  const onDone = async (/** @type {Record<string, any>} */ answer, /** @type {number} */ tookMs) => {
+    run.added += answer.added ?? 0;
+    if (isItems) run.batchSize.record(write.body.items, tookMs);
+    await run.record.settle(part ?? 0, answer);
+  };
   const split = () => {
-    const first = batchSize.countOf(write.body.items);
+    const first = run.batchSize.countOf(write.body.items);
     return [...only((_, index) => index < first), ...only((_, index) => index >= first)];
   };
-  return { ...step, split, onDone: (tookMs) => batchSize.record(write.body.items, tookMs) };
+  return { write, key, size: lines.length, onSend, onRefusal, onDone, split: isItems ? split : undefined };
 }
 
-/** @type {(preview: Preview, isDelivery: boolean, remarks: string[], onClose: () => void) => void} */
-export function carryOut({ requests, added, updated, kept, skipped_rows }, isDelivery, remarks, onClose) {
-  /** @type {Skipped} */
-  const skipped = { withdrawn: [], moved: [] };
-  /** @type {(why: string, lines: string[]) => string[]} */
-  const listed = (why, lines) =>
-    (lines.length ? [`${why}: ${many(lines.length, "row")} (${lines.slice(0, 50).join(", ")}).`] : []);
-  const skippedTexts = () => [
-    ...listed("Skipped, because their items were withdrawn", skipped.withdrawn),
-    ...listed("Count these again. Their stock has changed since the preview, so it was left alone", skipped.moved),
-  ];
-  const batchSize = new BatchSize();
+/**
+ * @param {Preview} preview
+ * @param {import("./record.js").ImportRecord} record
+ * @param {{isDelivery: boolean, remarks: string[], onClose: () => void}} context
+ */
+export function carryOut({ requests, updated, kept, skipped_rows }, record, { isDelivery, remarks, onClose }) {
+  /** @type {Run} */
+  const run = { record, batchSize: new BatchSize(), remarks, leftOut: {}, added: 0 };
+  const leftOutTexts = () => Object.entries(LEFT_OUT).filter(([code]) => run.leftOut[code])
+    .map(([code, why]) => `${why}: ${many(run.leftOut[code].length, "row")} (${run.leftOut[code].slice(0, 50).join(", ")}).`);
   runJob({
     title: "Import",
     noun: "rows",
-    steps: requests.map((request) => stepOf(request, remarks, skipped, batchSize)),
+    steps: requests.map((request) => stepOf(request, run)),
     success: () => (isDelivery ? `The delivery was added to ${many(updated, "item")}.`
-      : `Imported: ${count(Math.max(added - skipped.withdrawn.length, 0))} new, ${count(updated)} changed, ${count(kept)} unchanged.`),
-    remarks: () => [...[...remarks, ...skippedTexts()].map((text) => h("p", {}, text)),
-      skippedRowsButton(skipped_rows), link("Go to the products", "items")],
+      : `Imported: ${count(run.added)} new, ${count(updated)} changed, ${count(kept)} unchanged.`),
+    remarks: () => [
+      ...[...remarks, ...leftOutTexts()].map((text) => h("p", {}, text)),
+      !record.isSaved && h("p", { class: "notice" }, "This browser could not save the undo. Download it now, or it is lost."),
+      !record.isSaved && actions(downloadButton(record)),
+      skippedRowsButton(skipped_rows),
+      link("Go to the products", "items"),
+    ],
+    otherAction: () => button("Undo", () => offerUndo(record, onClose).catch(reportError)),
     onClose,
   });
 }

@@ -1,4 +1,4 @@
-//! The page's names for the meanings of columns and for the import options, and the server's messages in those names.
+//! The page's names for the meanings of columns and for the import options.
 
 import { ITEM_FIELDS } from "../item/item-fields.js";
 
@@ -19,15 +19,28 @@ const RARE = new Map(Object.entries({
 
 /** @type {(meaning: string) => string} */
 export const meaningLabel = (meaning) => COMMON.get(meaning) ?? RARE.get(meaning)
-  ?? meaning.replace(/^option:/, "Variant option: ").replace(/^attribute:/, "Attribute: ");
+  ?? meaning.replace(/^option:/, "Variant option: ").replace(/^attribute:/, "Attribute: ").replace(/^quantity:/, "Quantity at ");
+
+/**
+ * What a file can be for, with the parameters that say so.
+ * @type {Record<string, {label: string, existing: string, stock: string}>}
+ */
+export const PURPOSES = {
+  "": { label: "Not chosen", existing: "", stock: "" },
+  "new": { label: "New products: existing items stay as they are", existing: "keep", stock: "" },
+  "prices": { label: "A price list: only prices change", existing: "prices", stock: "" },
+  "count": { label: "A count: its units replace the stock", existing: "", stock: "set" },
+  "delivery": { label: "A delivery: its units are added", existing: "", stock: "add" },
+  "catalogue": { label: "The full catalogue: all but the stock changes", existing: "update", stock: "keep" },
+  "prices-count": { label: "A price list with a count", existing: "prices", stock: "set" },
+  "catalogue-count": { label: "The full catalogue with a count", existing: "update", stock: "set" },
+};
 
 /**
  * The label and the fixed choices of each import option, by query parameter. Locations are added later.
  * @type {Record<string, [label: string, choices: string[][]]>}
  */
 export const OPTIONS = {
-  existing: ["Existing items", [["update", "Update them"], ["keep", "Leave them as they are"], ["refuse", "Refuse the file"]]],
-  stock: ["Their stock", [["keep", "Keep the store’s"], ["set", "Replace it: a count"], ["add", "Add to it: a delivery"]]],
   decimal: ["Decimals", [["", "As the file shows"], ["point", "1,234.50"], ["comma", "1.234,50"]]],
   encoding: ["Encoding", [["", "Unicode"], ...["windows-1252", "windows-1250", "windows-1251", "windows-1253", "macintosh", "shift_jis", "gbk", "big5", "euc-kr", "utf-16le", "utf-16be"].map((name) => [name, name])]],
   locations: ["Locations", [["", "As the file shows"], ["all", "Keep each"], ["sum", "Add them up"]]],
@@ -41,57 +54,22 @@ export const OPTIONS = {
   price_words: ["Prices like “9 plus VAT”", [["", "Ask"], ["ignore", "Take the amount"]]],
   stock_words: ["Quantities like “> 10”", [["", "Ask"], ["ignore", "Take the number"]]],
   bad_values: ["Values that are no numbers", [["", "Ask"], ["clear", "Leave them out"]]],
-  zero_price: ["Prices of 0", [["", "Ask"], ["missing", "No price yet"], ["free", "Free"]]],
+  long_titles: ["Titles that are too long", [["", "Ask"], ["shorten", "Shorten them"]]],
+  differing_prices: ["Prices by location", [["", "Ask"], ["highest", "Take the highest"]]],
+  end_holds: ["Counts below held units", [["", "Ask"], ["true", "End the newest holds"]]],
+  accept_shortage: ["Counts below sold units", [["", "Ask"], ["true", "Record the shortage"]]],
+  zero_price: ["Prices of 0", [["", "As the file shows"], ["missing", "No price yet"], ["free", "Free"]]],
   separate_rows: ["Repeated titles or SKUs", [["", "Ask"], ["yes", "Separate items"]]],
   identical_rows: ["Identical rows", [["", "Ask"], ["once", "The same item"]]],
   extra_cells: ["Cells without headings", [["", "Ask"], ["columns", "Further columns"]]],
-  blank_stock: ["Empty stock cells", [["", "Ask"], ["zero", "Sold out"], ["untracked", "Never run out"]]],
+  blank_stock: ["New items without stock", [["", "As the file shows"], ["zero", "Sold out"], ["untracked", "Never run out"]]],
   changed_items: ["Changed since the export", [["", "Ask"], ["keep", "Leave the item"], ["overwrite", "Overwrite it"]]],
   arrived: ["Promised units", [["", "Ask"], ["yes", "Have arrived"], ["no", "Are still to come"]]],
   bad_rows: ["Rows with errors", [["", "Ask"], ["skip", "Skip them"]]],
 };
 
-/** The labels of the reading's controls, by the option of catalogctl that does the same. */
+/** The labels of the reading's controls, by query parameter. */
 export const CONTROLS = { column: "Columns", sheet: "Sheet", sheets: "Sheet", header_row: "Column names are in", heading_rows: "Headings" };
-const KNOWN = new Map([...Object.entries(OPTIONS), ...Object.entries(CONTROLS).map(([name, label]) =>
-  /** @type {[string, [string, string[][]]]} */ ([name, [label, name === "sheets" ? [["all", "All sheets"]] : []]]))]);
-/** Stands for the user's text, a quotation or a list of column names, while a message is rewritten. */
-const QUOTED = "\ue000";
-
-/** @type {(whole: string, meaning: string, value: string) => string} */
-function columnTerm(_, meaning, value) {
-  const label = meaning === "option:NAME" ? "Variant option" : meaningLabel(meaning);
-  if (!value) return `“Not imported” for the column that is “${label}”`;
-  return `“${label}” for ${value === "COLUMN" ? "a column" : `column ${value}`}`;
-}
-
-/** @type {(whole: string, name: string, value?: string) => string} */
-function optionTerm(whole, name, value = "") {
-  const [label, choices] = KNOWN.get(name.replaceAll("-", "_")) ?? [];
-  const choice = choices?.find(([one]) => one && one === value.trim());
-  return label ? `“${label}${choice ? `: ${choice[1]}` : ""}”${choice ? "" : value}` : whole;
-}
-
-/**
- * Rewrites an import message from the server, replacing catalogctl's options with the names of the page's controls.
- * @type {(text: string) => string}
- */
-export function inPageTerms(text) {
-  /** @type {string[]} */
-  const quotations = [];
-  const reworded = text.replace(/"[^"]*"|(?<=were skipped: |the columns are: ).*|\ue000/g, (quotation) => quotations.push(quotation) ? QUOTED : "")
-    .replace(/: (say so with --(column|encoding)|if so, add --heading-rows .*|add --sheets all, .*|give each row its own, .*|run catalogctl currency CODE, such as .*)$/, "")
-    .replace(/(?<=^|without a )topic(s?)\b/, (_, plural) => (plural ? "categories" : "category"))
-    .replace(/(,| are) not on sale\b/, "$1 not active")
-    .replace(/may be what is on sale|says what is on sale/, (words) => words.replace("on sale", "active"))
-    .replace("--column price=COLUMN names the prices", "if the file has prices, give their column the meaning “Price”")
-    .replace(/\badd --/g, "choose --")
-    .replace(/(?:run )?catalogctl currency /g, "set the shop’s currency to ")
-    .replace(/(?:--column |(?<=(?:,|or) )(?=\w+=COLUMN))([\w:]+)=([\p{L}\p{N}_\ue000]*)/gu, columnTerm)
-    .replace(/(?<=^|[ (])--([a-z-]+)( [a-z\d-]+)?/g, optionTerm)
-    .replace(/^./, (first) => first.toUpperCase());
-  return reworded.replaceAll(QUOTED, () => quotations.shift() ?? "");
-}
 
 /**
  * Names a line of the file. `sheet` is given only if several sheets are read, whose line numbers repeat.

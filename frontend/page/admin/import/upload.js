@@ -10,7 +10,7 @@ import { Reading } from "./reading.js";
 /** @typedef {import("../types.js").ImportPreview} Preview */
 /** @typedef {{query: string, preview: Preview}} Answer a preview, and the choices that it was made with */
 
-const MAX_FILE_MIB = 32;
+export const MAX_FILE_MIB = 32;
 /** A preview can change the query, by adding or removing a column. This bounds the previews that follow from that. */
 const MAX_ROUNDS = 4;
 

@@ -13,11 +13,12 @@ import { RETRY_WITHIN_MS, attempt, isUncertain } from "./writes.js";
  * @typedef {object} Step
  * @property {{method: string, path: string, body?: object}} write
  * @property {number} size how much the step counts in the progress bar
- * @property {(problem: Problem) => Step[]} onRefusal returns the steps to send instead if the write is refused, or
- *   rethrows the problem to stop the job
+ * @property {(problem: Problem) => Step[] | Promise<Step[]>} onRefusal returns the steps to send instead if the write
+ * is refused, or rethrows the problem to stop the job
  * @property {string} [key]
  * @property {() => Step[]} [split] returns smaller steps to send instead of this step
- * @property {(tookMs: number) => void} [onDone]
+ * @property {(key: string) => Promise<void>} [onSend] runs before each sending, and may throw a `Problem` to stop
+ * @property {(answer: any, tookMs: number) => Promise<void>} [onDone]
  */
 
 /** @type {import("./writes.js").MayRetry} A job retries for longer than a form, because nobody may be watching it. */
@@ -29,6 +30,7 @@ export const patiently = (_, seconds) => seconds < 8;
  * @property {string} noun what the work counts, in the plural
  * @property {() => import("../page-types.js").Child[]} remarks returns extra notes to show at the end
  * @property {() => string} success
+ * @property {() => import("../page-types.js").Child} [otherAction] offered when the work has stopped or ended
  * @property {() => void} [onClose]
  */
 
@@ -40,7 +42,6 @@ export const patiently = (_, seconds) => seconds < 8;
  * @property {string} [warning]
  * @property {() => string | false} [failure] returns a message that replaces the result if the completed work may have
  *   been lost
- * @property {() => import("../page-types.js").Child} [otherAction] offered when the work has stopped or ended
  * @property {() => void} [onRest] called when the work has stopped or ended
  */
 
@@ -58,14 +59,15 @@ export function runJob({ steps, ...report }) {
     if (!steps[0].key && steps[0].split) steps.splice(0, 1, ...steps[0].split());
     const [step] = steps;
     const key = (step.key ??= newKey());
+    await step.onSend?.(key);
     try {
       const sent = performance.now();
-      await attempt(step.write, key, patiently);
-      step.onDone?.(performance.now() - sent);
+      const answer = await attempt(step.write, key, patiently);
+      await step.onDone?.(answer, performance.now() - sent);
       steps.shift();
     } catch (error) {
       if (!(error instanceof Problem) || isUncertain(error)) throw error;
-      steps.splice(0, 1, ...step.onRefusal(error));
+      steps.splice(0, 1, ...await step.onRefusal(error));
     }
   };
   showProgress({ ...report, sendNext, measure: () => ({ total, left: sizeOf(), isDone: steps.length === 0 }) });

@@ -14,7 +14,7 @@ import { Problem, readFrom } from "./requests.js";
 import { showWarnings, warningsOfWithdrawal } from "./warnings.js";
 import { button, toast } from "../ui/widgets.js";
 
-/** @typedef {{method: string, path: string, body?: Record<string, any>}} Request */
+/** @typedef {{method: string, path: string, body?: Record<string, any>, ifMatch?: string}} Request */
 /** @typedef {(answer: unknown, seconds: number) => boolean} MayRetry gets the seconds since the first failure */
 /** @typedef {{code: string, facts: Record<string, any>}} Doubt */
 
@@ -104,10 +104,10 @@ export const isUncertain = ({ isTransient, mayHaveHappened, code }) => isTransie
  * the key has been sent before.
  * @type {(request: Request, key: string, mayRetry?: MayRetry, isRepeated?: boolean) => Promise<any>}
  */
-export async function attempt({ method, path, body }, key, mayRetry = undefined, isRepeated = false) {
+export async function attempt({ method, path, body, ifMatch }, key, mayRetry = undefined, isRepeated = false) {
   for (;;) {
     /** @type {any} */
-    const answer = await tryOnce(path, { method, body, key, mayRetry, isRepeated }).catch((error) => (error instanceof TokenNeeded ? error : null));
+    const answer = await tryOnce(path, { method, body, key, ifMatch, mayRetry, isRepeated }).catch((error) => (error instanceof TokenNeeded ? error : null));
     if (answer instanceof TokenNeeded) {
       isRepeated = answer.mayHaveHappened;
       if (await tokenForClick(answer)) continue;

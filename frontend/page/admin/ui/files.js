@@ -31,8 +31,11 @@ export async function transfer(path, options, read) {
 }
 
 /** @type {(name: string, parts: BlobPart[]) => void} */
-export function saveCsv(name, parts) {
-  const url = URL.createObjectURL(new Blob(parts, { type: "text/csv;charset=utf-8" }));
+export const saveCsv = (name, parts) => saveFile(name, new Blob(parts, { type: "text/csv;charset=utf-8" }));
+
+/** @type {(name: string, content: Blob) => void} */
+export function saveFile(name, content) {
+  const url = URL.createObjectURL(content);
   h("a", { href: url, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(url), KEEP_URL_MS);
 }

@@ -44,7 +44,14 @@ async fn an_undo_keeps_holds_places_counts_and_imported_prices() {
     admin.write(Method::PUT, "/v1/locations/north", json!({})).await;
     admin.write(Method::PUT, "/v1/items/2/stock", json!({"on_hand": 4, "if_on_hand": 0, "location": "north"})).await;
     admin.visit("import", "Choose a file").await;
-    admin.upload("item_number,title,topic,cost,quantity\n3,Mug 3,Mugs,1200,9\n4,Cup,Mugs,1100,9\n", "€12.00").await;
+    admin
+        .upload(
+            "item_number,title,topic,cost,quantity\n3,Mug 3,Mugs,1200,9\n4,Cup,Mugs,1100,9\n",
+            "Say what this file is for",
+        )
+        .await;
+    admin.select("purpose", "catalogue").await;
+    admin.is_read("€12.00").await;
     admin.imports("Import 2 items", "2 changed").await;
     admin.choose("Close").await;
     undo(&admin, "Undone: 4 items. 1 item left unchanged: Mug 3").await;

@@ -2,6 +2,7 @@
 
 mod memory;
 mod reading;
+mod undo;
 mod workbook;
 
 use cluster_layout::Right;
@@ -79,7 +80,7 @@ async fn a_table_of_unknown_columns_gets_in_and_out() {
     admin.sees(VIEW, "Betrag 12,50 · 30,00 · 2,00").await;
     admin.looks_right("import-errors").await;
     admin.gives_meanings(&[(2, "title")]).await;
-    admin.sees(VIEW, "None of these: new items never run out").await;
+    admin.sees(VIEW, "None of these: new items have 0 units").await;
     admin.gives_meanings(&[(4, "quantity"), (3, "price"), (1, "sku")]).await;
     admin.choose("Skip the rows with errors").await;
     admin.is_read("cannot be imported yet").await;
@@ -92,7 +93,7 @@ async fn a_table_of_unknown_columns_gets_in_and_out() {
     admin.looks_right("import-preview").await;
     let text = admin.text(VIEW).await;
     assert!(
-        !text.contains("exist already")
+        !text.contains("What the file is for")
             && text.find("Column names are in").unwrap() < text.find("Import 2 items").unwrap(),
         "{text}"
     );
@@ -111,13 +112,17 @@ async fn a_table_of_unknown_columns_gets_in_and_out() {
     admin
         .upload(
             "item_number,title,topic,cost,quantity\n1,Mug,Kitchen,1300,9\n2,Pot,Kitchen,1,1\n3,Pan,Kitchen,5,5\n",
-            "€12.50 → €13.00",
+            "Say what this file is for",
         )
         .await;
+    admin.looks_right("import-purpose").await;
+    admin.answers_question("It is your full catalogue: all but the stock changes", "€12.50 → €13.00").await;
     assert!(!admin.text(VIEW).await.contains("3 → 9"));
     admin.sees(VIEW, "although the file has another quantity").await;
-    admin.select("stock", "set").await;
+    admin.select("purpose", "catalogue-count").await;
     admin.is_read("stock 3 → 9").await;
+    admin.sees(".plan", "their units: 3 before, 9 after").await;
+    admin.looks_right("import-plan").await;
     // What a colleague changes meanwhile is not overwritten unseen.
     admin.patch("/v1/items/1", json!({"topic": "Kitchen"})).await;
     admin.choose("Import 3 items").await;
@@ -191,8 +196,8 @@ async fn a_delivery_note_is_asked_about_and_added_once() {
     let note = "SKU,Description,Qty,Unit price\nA1,Mug blue,6,4.10\n";
     let delivery = "It is a delivery: the units are added, and prices stay";
     admin.visit("import", "Choose a file").await;
-    admin.upload(note, "a count or a delivery?").await;
-    assert_eq!(admin.value("document.querySelector('.admin [name=stock]').value").await, "");
+    admin.upload(note, "Say what this file is for").await;
+    assert_eq!(admin.value("document.querySelector('.admin [name=purpose]').value").await, "");
     admin.looks_right("import-count-or-delivery").await;
     admin.type_into(&button(delivery), &ENTER.to_string()).await;
     admin.is_read("6 added to 40").await;
@@ -203,7 +208,7 @@ async fn a_delivery_note_is_asked_about_and_added_once() {
     admin.imports("Add the delivery to 1 item", "The delivery was added to 1 item").await;
     admin.choose("Close").await;
 
-    admin.upload(note, "a count or a delivery?").await;
+    admin.upload(note, "Say what this file is for").await;
     admin.choose(delivery).await;
     admin.is_read("was added already").await;
     let mug = admin.get("/v1/items/1").await;
@@ -212,7 +217,13 @@ async fn a_delivery_note_is_asked_about_and_added_once() {
     let export = admin.client.get(admin.cluster.front() + "/v1/items:export?prices=point").await.expect(200).text();
     admin.patch("/v1/items/1", json!({"cost": 1000})).await;
     admin.reload().await;
-    admin.upload(&export, "\"Mug\" has changed since the export").await;
+    admin.upload(&export, "Say what this file is for").await;
+    admin
+        .answers_question(
+            "It is your full catalogue: all but the stock changes",
+            "\"Mug\" has changed since the export",
+        )
+        .await;
     admin.choose("Leave these items as they are now").await;
     admin.is_read("There is nothing to import").await;
     admin.has_no_errors().await;
@@ -224,17 +235,15 @@ async fn all_questions_about_the_rows_come_at_once_and_keep_them() {
     let Some(admin) = Admin::start("admin-import-rows", options).await else { return };
     admin.visit("import", "Choose a file").await;
     admin.upload("Name,Price,Stock\n<b>Pin</b>,1 plus VAT,> 10\n<b>Pin</b>,2,3\nAwl,0,1\n", "Say how to read").await;
-    assert_eq!(admin.value("document.querySelectorAll('.question').length").await, 4);
+    assert_eq!(admin.value("document.querySelectorAll('.question').length").await, 3);
     assert!(!admin.text(VIEW).await.contains("--"), "the page has no command line");
     admin.looks_right("import-rows").await;
-    for answer in
-        ["Buyers pay these amounts", "Take the number alone", "They are separate items", "These items have no price"]
-    {
+    for answer in ["Buyers pay these amounts", "Take the number alone", "They are separate items"] {
         admin.type_into(&format!(".question button[data-key^='{answer}']"), &ENTER.to_string()).await;
         admin.until(&format!("!document.querySelector(\".question button[data-key^='{answer}']\")")).await;
         admin.is_read("Columns").await;
     }
-    admin.sees(VIEW, "Awl €0.00, 1 in stock, not active").await;
+    admin.sees(VIEW, "Awl €0.00, 1 in stock, not on sale").await;
     admin.imports("Import 3 items", "Imported: 3 new").await;
     let pin = admin.get("/v1/items/1").await;
     assert_eq!((&pin["cost"], &pin["quantity"]), (&json!(100), &json!(10)));

@@ -130,7 +130,7 @@ async fn mistakes_are_corrected() {
     admin.sees(VIEW, "3 from <b>North</b> 3 to ship").await;
 
     admin.visit("import", "Choose a file").await;
-    admin.upload("item_number,Location,Qty\n1,north,9\n", "a count or a delivery?").await;
+    admin.upload("item_number,Location,Qty\n1,north,9\n", "Say what this file is for").await;
     admin.choose("It is a count: the units replace the stock").await;
     admin.is_read("count include them?").await;
     admin.choose("Everything on the shelf was counted").await;

@@ -27,7 +27,6 @@ pub fn import(store: &FakeStore, text: &str, options: &str) -> Run {
 
 #[test]
 fn a_count_leaves_out_the_item_that_was_sold_meanwhile() {
-    // The first file is streamed, and the second has a plan.
     for text in [csv(1, 3), "item_number,on_hand\n1,1\n2,2\n3,3\n".to_owned()] {
         let store = FakeStore::open(3);
         let (_folder, file) = file(&text);
@@ -67,7 +66,7 @@ fn only_a_count_of_each_location_turns_tracking_on() {
     let row = |columns: &str, cells: &str| format!("item_number,title,tracked{columns}\n1,Title 1,true{cells}\n");
     let both = row(",on_hand:main,on_hand:north", ",100,0");
     import(&store, &row("", ""), RECOUNT).expect(1).says("give the row a quantity");
-    import(&store, &both, "--existing update").expect(1).says("add --stock set");
+    import(&store, &both, "--existing update").expect(1).says("a count: --stock set");
     import(&store, &row(",on_hand:main", ",2"), RECOUNT).expect(1).says("at north too");
     run(&store, "buy 1x200").expect(0);
     import(&store, &both, RECOUNT).expect(0);
@@ -100,7 +99,9 @@ fn an_item_without_a_price_goes_on_sale_only_with_a_stated_one() {
     }
     import(&store, "sku,name,on_sale\nA,Mug,true\n", "--existing update").expect(1).says("has no price");
     import(&store, "sku,name,price,on_sale\nA,Mug,0,true\n", "--existing update --zero-price free").expect(0);
-    import(&copy, &export.replace("false", "true"), "--existing update").expect(0).says("at a price of 0");
+    import(&copy, &export.replace("false", "true"), "--existing update").expect(0).says("price of 0, not on sale");
+    run(&copy, "buy 1").expect(1);
+    import(&copy, &export.replace("false", "true"), "--existing update --zero-price free").expect(0);
     for store in [&store, &copy] {
         run(store, "buy 1").expect(0);
     }

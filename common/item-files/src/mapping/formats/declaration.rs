@@ -34,6 +34,8 @@ pub enum Rule {
     Exact,
     /// If the file has no SKU column, new items get their source id as their SKU.
     IdIsSku,
+    /// The system does not track an item for which its stock columns have no number.
+    UncountedIsUntracked,
     /// The tracking column has the name of an inventory service, and is empty for untracked items.
     TrackerName,
     /// Texts have backslash escapes: `\n` for a line break in descriptions, and `\,` for a comma in lists.

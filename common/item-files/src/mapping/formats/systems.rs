@@ -87,7 +87,7 @@ pub const WOOCOMMERCE: Format = Format {
     ],
     numbered_options: Some(["Attribute # name", "Attribute # value(s)"]),
     variants: Variants::NamedParent,
-    rules: &[Rule::Backslashes, Rule::LowerPriceWins],
+    rules: &[Rule::Backslashes, Rule::LowerPriceWins, Rule::UncountedIsUntracked],
     topic_separator: Some(','),
     essential: ALL,
     ..BASE
@@ -118,7 +118,7 @@ pub const SQUARE: Format = Format {
         (LocalPrice, "Price"),
         (Status, "Enabled"),
     ]),
-    rules: &[Rule::LowerPriceWins],
+    rules: &[Rule::LowerPriceWins, Rule::UncountedIsUntracked],
     topic_separator: Some(','),
     ..BASE
 };
@@ -216,7 +216,7 @@ pub const WIX: Format = Format {
     attributes: &[("description", "description|plainDescription"), ("vendor", "brand")],
     numbered_options: Some(["productOptionName#", "productOptionDescription#|productOptionChoices#"]),
     variants: Variants::SameHandle,
-    rules: &[Rule::ProductRow, Rule::Swatches],
+    rules: &[Rule::ProductRow, Rule::Swatches, Rule::UncountedIsUntracked],
     topic_separator: Some(';'),
     essential: ALL,
     ..BASE

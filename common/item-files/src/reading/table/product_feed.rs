@@ -7,6 +7,10 @@ use quick_xml::{Reader, escape::unescape, events::Event};
 use super::{Cell, Kind, Line, Table};
 use crate::{Unreadable, messages::escaping::escaped};
 
+/// The most different elements that a feed's items may have. Each is a column, and the work grows with columns times
+/// rows.
+const MAX_ELEMENTS: usize = 500;
+
 pub fn is_feed(text: &str) -> bool {
     let start = text.trim_ascii_start();
     ["<?xml", "<rss", "<feed", "<rdf:", "<!--", "<!DOCTYPE"].iter().any(|tag| start.starts_with(tag))
@@ -55,6 +59,12 @@ pub fn read(xml: &str) -> Result<Table, Unreadable> {
                 if let Some((_, row)) = item.as_mut().filter(|(at, _)| depth == at + 1) {
                     let next = columns.len();
                     let column = *columns.entry(tag.local_name().as_ref().to_owned()).or_insert(next);
+                    if column == MAX_ELEMENTS {
+                        let why = format!(
+                            "the items have more than {MAX_ELEMENTS} different elements: give all items the same ones"
+                        );
+                        return Err(Unreadable { line, why });
+                    }
                     // Prefer the child `content`, because Google's `structured_title` also has a child that names the
                     // title's origin.
                     let value = if content.is_empty() { &text[..] } else { &text[content.clone()] };

@@ -2,15 +2,16 @@
 
 use std::{
     error::Error,
-    io::{self, BufReader, Cursor, Read},
+    fmt,
+    io::{self, Cursor, Read},
 };
 
 use calamine::{CellType, Data, Ods, Range, Reader, Sheet, SheetType, SheetVisible, Sheets, Xls, XlsOptions, Xlsx};
 use encoding_rs::Encoding;
-use quick_xml::events::{BytesStart, Event};
+
 use zip::ZipArchive;
 
-use super::{Cell, Kind, Line, MAX_COLUMNS, Table};
+use super::{Cell, Kind, Line, MAX_COLUMNS, Table, cell_name, expansion::Expansion};
 use crate::{
     Options,
     messages::escaping::{escaped, shown},
@@ -23,7 +24,21 @@ const MAX_UNPACKED: u64 = 256 << 20;
 /// string in any number of cells.
 const MAX_CELL_BYTES: usize = 512 << 20;
 
+const SPLIT: &str = "split it, or save its sheet as CSV";
+
 type Fallible<T> = Result<T, Box<dyn Error>>;
+
+/// A workbook is intact, but beyond a limit. The text says which, and what to do. Saving it again would not help.
+#[derive(Debug)]
+struct TooLarge(String);
+
+impl fmt::Display for TooLarge {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the workbook is too large: {}", self.0)
+    }
+}
+
+impl Error for TooLarge {}
 
 struct Workbook<'a> {
     sheets: Sheets<Cursor<&'a [u8]>>,
@@ -44,6 +59,9 @@ pub fn read(
     has_items: impl Fn(&Table, bool) -> bool,
 ) -> Result<Option<(Table, Option<String>)>, String> {
     let damaged = |error: Box<dyn Error>| {
+        if error.is::<TooLarge>() {
+            return error.to_string();
+        }
         format!("the workbook cannot be read ({}): save it again, or as CSV", escaped(&error.to_string()))
     };
     let Some(mut workbook) = open(bytes, options.encoding).map_err(damaged)? else { return Ok(None) };
@@ -68,24 +86,26 @@ pub fn read(
             }
         }
     }
-    let (mut table, name) = chosen.ok_or_else(|| format!("choose a sheet with --sheet; there are: {names}"))?;
+    let (mut table, name) = chosen.ok_or_else(|| format!("choose one of these sheets: {names}"))?;
     let is_other = |sheet: &&Sheet| {
         sheet.typ == SheetType::WorkSheet && sheet.visible == SheetVisible::Visible && sheet.name != name
     };
+    let position = |name: &str| sheets.iter().position(|sheet| sheet.name == name);
     for sheet in sheets.iter().filter(is_other) {
-        let other = if options.reads_all_sheets {
+        let mut other = if options.reads_all_sheets {
             cells(&mut workbook, &sheet.name, usize::MAX, &mut room).map_err(damaged)?
         } else {
             // Damage in a sheet that is not imported must not stop the import.
             let start = cells(&mut workbook, &sheet.name, MAX_ABOVE + 1, &mut room);
             start.unwrap_or_else(|_| Table { name: sheet.name.clone(), ..Table::default() })
         };
+        other.is_passed_over = position(&sheet.name) < position(name);
         table.others.push(other);
     }
     table.lacks_encoding = workbook.lacks_encoding;
     table.sheets =
         sheets.iter().filter(|sheet| sheet.typ == SheetType::WorkSheet).map(|sheet| sheet.name.clone()).collect();
-    let note = format!("only the sheet {} was read; --sheet chooses among: {names}", shown(name));
+    let note = format!("only the sheet {} was read, of: {names}", shown(name));
     Ok(Some((table, (sheets.len() > 1 && wanted.is_none() && !options.reads_all_sheets).then_some(note))))
 }
 
@@ -113,10 +133,19 @@ fn open<'a>(bytes: &'a [u8], encoding: Option<&'static Encoding>) -> Fallible<Op
     for index in 0..archive.len() {
         // Measure each part by unpacking it, because the sizes that a ZIP archive declares may be wrong.
         let mut part = archive.by_index(index)?.take(left + 1);
-        let expanded = expanded_size(&mut part);
+        let expansion = Expansion::of(&mut part);
         io::copy(&mut part, &mut io::sink())?;
-        let size = (left + 1 - part.limit()).max(expanded);
-        left = left.checked_sub(size).ok_or_else(|| format!("it unpacks to more than {} MiB", MAX_UNPACKED >> 20))?;
+        let size = (left + 1 - part.limit()).max(expansion.bytes);
+        left = left.checked_sub(size).ok_or_else(|| {
+            let limit = format!("it unpacks to more than {} MiB", MAX_UNPACKED >> 20);
+            TooLarge(match expansion.far_cell {
+                Some((row, column)) => format!(
+                    "the cell {} has a value far from the others, so {limit}: delete that cell's row or column",
+                    cell_name(column.saturating_sub(1), row)
+                ),
+                None => format!("{limit}: {SPLIT}"),
+            })
+        })?;
     }
     let mut settings = String::new();
     if let Ok(mut part) = archive.by_name(if is_ods { "meta.xml" } else { "xl/workbook.xml" }) {
@@ -143,56 +172,6 @@ fn lacks_code_page(bytes: &[u8]) -> bool {
     old_workbooks.any(|start| !start.windows(4).any(|head| head == [0x42, 0, 2, 0]))
 }
 
-/// Estimates the memory that calamine will allocate for the counts declared in one XML part of a workbook: it reserves
-/// room for shared strings, and expands repeated cells.
-fn expanded_size(part: impl Read) -> u64 {
-    const CELL: f64 = size_of::<Data>() as f64;
-    let count = |tag: &BytesStart<'_>, name: &str| {
-        let value = tag.try_get_attribute(name).ok().flatten();
-        value.and_then(|attribute| attribute.value.parse::<u64>().ok()).unwrap_or(1) as f64
-    };
-    let mut reader = quick_xml::Reader::from_reader(BufReader::new(part));
-    let mut buffer = Vec::new();
-    reader.config_mut().check_end_names = false;
-    let [mut size, mut row, mut column, mut rows, mut columns, mut width, mut area] = [0.0_f64; 7];
-    loop {
-        buffer.clear();
-        match reader.read_event_into(&mut buffer) {
-            Ok(Event::Start(tag) | Event::Empty(tag)) => match tag.local_name().as_ref() {
-                "sst" => return (count(&tag, "uniqueCount") * CELL) as u64,
-                "worksheet" => return 0,
-                "table" => {
-                    size += area;
-                    row = 0.0;
-                    width = 0.0;
-                    area = 0.0;
-                }
-                "table-row" => {
-                    rows = count(&tag, "table:number-rows-repeated");
-                    row += rows;
-                    column = 0.0;
-                }
-                "table-cell" | "covered-table-cell" => {
-                    columns = count(&tag, "table:number-columns-repeated");
-                    column += columns;
-                    if tag.contains("office:") || tag.contains("table:formula") {
-                        width = width.max(column);
-                        area = row * width * CELL;
-                        size += tag.len() as f64 * rows * columns;
-                    } else {
-                        columns = 0.0;
-                    }
-                }
-                "s" => size += count(&tag, "text:c") * rows * columns,
-                _ => {}
-            },
-            Ok(Event::Text(text)) => size += text.len() as f64 * rows * columns,
-            Ok(Event::Eof) | Err(_) => return (size + area) as u64,
-            Ok(_) => {}
-        }
-    }
-}
-
 /// Reads the cells of one sheet, and keeps its first `most` rows. `room` is the unused part of [`MAX_CELL_BYTES`], and
 /// is reduced by the size of these cells.
 fn cells(workbook: &mut Workbook<'_>, sheet: &str, most: usize, room: &mut usize) -> Fallible<Table> {
@@ -200,17 +179,17 @@ fn cells(workbook: &mut Workbook<'_>, sheet: &str, most: usize, room: &mut usize
     let workbook = &mut workbook.sheets;
     let mut table = Table { name: sheet.to_owned(), ..Table::default() };
     let mut line = Line::default();
-    let mut add = |(row, column): (u32, u32), value: Option<(String, Kind)>| {
+    let mut add = |(row, column): (u32, u32), value: Option<(String, Kind)>| -> Fallible<()> {
         let number = u64::from(row) + 1;
         if number != line.number {
             table.push(std::mem::replace(&mut line, Line { number, ..Line::default() })).map_err(|at| at.why)?;
             table.limit(most);
         }
         let Some((raw, kind)) = value else { return Ok(()) };
-        let too_large = || format!("its cells take more than {} MiB", MAX_CELL_BYTES >> 20);
+        let too_large = || TooLarge(format!("its cells take more than {} MiB: {SPLIT}", MAX_CELL_BYTES >> 20));
         *room = room.checked_sub(size_of::<Line>() + raw.len()).ok_or_else(too_large)?;
         if line.cells.len() == MAX_COLUMNS {
-            return Err(format!("a row has more than {MAX_COLUMNS} cells"));
+            return Err(format!("a row has more than {MAX_COLUMNS} cells").into());
         }
         line.cells.push(Cell { column: column as usize, raw: raw.into(), kind });
         Ok(())

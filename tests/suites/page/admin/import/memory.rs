@@ -50,7 +50,7 @@ async fn a_reading_is_remembered_by_its_header_without_line_numbers_or_answers()
 
     // That no column has the stock says nothing about a column that was empty.
     admin.upload("Name,Price,Regál,Sklad\nRice,2,5,\nOats,3,1,\n", "may be the stock").await;
-    admin.answers_question("None of these: new items never run out", "Import 2 items").await;
+    admin.answers_question("None of these: new items have 0 units", "Import 2 items").await;
     admin.imports_new(2, "remembers the reading").await;
     admin.upload("Name,Price,Regál,Sklad\nRye,2,5,40\nCorn,3,1,7\n", "\"Sklad\" may be the stock").await;
 
@@ -58,7 +58,7 @@ async fn a_reading_is_remembered_by_its_header_without_line_numbers_or_answers()
     admin.upload_as("a.xlsx", workbook(&sheets[..2]), "Only the sheet").await;
     admin.answers_question("Read all these sheets", "Import 2 items").await;
     admin.imports_new(2, "remembers the reading").await;
-    admin.upload_as("b.xlsx", workbook(&sheets[..2]), "Unchanged 2").await;
+    admin.upload_as("b.xlsx", workbook(&sheets[..2]), "The store has 2 of these items already").await;
     admin.upload_as("c.xlsx", workbook(&sheets), "Only the sheet").await;
 
     let full = "localStorage.setItem('import-readings', '[null, {\"key\": 1}]');

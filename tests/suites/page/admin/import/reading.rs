@@ -111,8 +111,7 @@ async fn sheets_and_headings_are_chosen_and_stay_text() {
     let report = "Stock report\nParticulars,May 2026\n,Closing\n,Units\nRed ink,20\nBlue ink\nGold ink,7\nTotal,27";
     admin.upload_as("report.xlsx", workbook(&[("S", report)]), "Give each column its meaning").await;
     admin.gives_meanings(&[(1, "title"), (2, "quantity")]).await;
-    admin.answers_question("These rows are headings", "\"Blue ink\" is empty").await;
-    admin.answers_question("These items are sold out", "Import 3 items").await;
+    admin.answers_question("These rows are headings", "Import 3 items").await;
     admin.imports_new(3, "").await;
     assert_eq!(
         admin.newest_items(3, &["title", "quantity"]).await,
@@ -123,8 +122,7 @@ async fn sheets_and_headings_are_chosen_and_stay_text() {
     admin.upload("Name,Stock\nBath,\nMat,3\nHook,4\nPlug,\nHall,\nRack,1\nLamp,2\n", "may be headings").await;
     admin.answers_question("These rows are headings", "Import 4 items").await;
     admin.type_into("[name=heading-5]", " ").await;
-    admin.is_read("\"Plug\" is empty").await;
-    admin.answers_question("These items are sold out", "Import 5 items").await;
+    admin.is_read("Import 5 items").await;
     admin.gives_meanings(&[(3, "topic")]).await;
     admin.imports_new(5, "").await;
     assert_eq!(
@@ -157,6 +155,31 @@ async fn sheets_and_headings_are_chosen_and_stay_text() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn meanings_outlast_another_header_and_can_be_shared_by_sheets_or_name_a_location() {
+    let Some(admin) = Admin::start("admin-import-meanings", Options::single().items_csv(EMPTY)).await else { return };
+    admin.visit("import", "Choose a file").await;
+    admin.upload("编号,品名,售价,2027\nA,绿茶,35,新\nB,红茶,30,旧\n", "Give each column its meaning").await;
+    admin.gives_meanings(&[(1, "sku"), (2, "title"), (3, "price")]).await;
+    admin.select("header_row", "1").await;
+    admin.is_read("Import 2 items").await;
+    assert_eq!(admin.column_meanings().await, json!(["sku", "title", "price", "none"]));
+
+    let sheets = [("Jams", "SKU,Name,Price €,Stock\nJ,Plum,4,1"), ("Jars", "SKU,Name,Prices €,Stock\nG,Jar,2,3")];
+    admin.upload_as("two.xlsx", workbook(&sheets), "Only the sheet").await;
+    admin.answers_question("Read all these sheets", "disagree about the price").await;
+    admin.answers_question("Each is the price in its own sheets", "Import 2 items").await;
+    admin.imports_new(2, "").await;
+    assert_eq!(admin.newest_items(2, &["cost"]).await, json!([[400], [200]]));
+
+    admin.write(reqwest::Method::PUT, "/v1/locations/back", json!({"name": "Stockroom"})).await;
+    admin.reload().await;
+    admin.upload_as("rooms.csv", "SKU,Name,Price,Shop qty,Stockroom qty\nM,Mug,9,2,30\n", "Columns").await;
+    admin.gives_meanings(&[(4, "quantity:main"), (5, "quantity:back")]).await;
+    admin.is_read("2 in stock, 30 at back").await;
+    admin.has_no_errors().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_keyboard_corrects_a_reading_and_only_its_latest_preview_is_imported() {
     let Some(browser) = browser("admin-import-keys").await else { return };
     let options = Options::single().secure().items_csv(EMPTY);
@@ -183,7 +206,7 @@ async fn the_keyboard_corrects_a_reading_and_only_its_latest_preview_is_imported
         admin.press(TAB).await;
     }
     assert_eq!(admin.column_meanings().await, json!(["title", "sku", "price", "none"]));
-    admin.answers_question("None of these: new items never run out", "Vase 1 €1.00").await;
+    admin.answers_question("None of these: new items have 0 units", "Vase 1 €1.00").await;
     assert_eq!(admin.value(FOCUSED).await, "stack import");
 
     let hold_previews = "const ask = window.fetch; window.previews = 0;

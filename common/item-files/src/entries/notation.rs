@@ -1,28 +1,34 @@
-//! Converts prices and quantities that a spreadsheet has saved in scientific notation, such as `4.999E+01`, to plain
-//! numbers.
+//! Rewrites unusual notations of numbers as plain digits: the scientific one of spreadsheets, such as `4.999E+01`, and
+//! the full-width digits of East Asian keyboards, such as `１２`.
+
+use std::borrow::Cow;
 
 use crate::{
-    entries::values::is_digits,
+    entries::values::{is_digits, narrowed},
     mapping::{Mapping, field::Field::*},
     messages::notes::Notes,
     reading::table::{Kind, Line},
 };
 
-pub fn expand(mapping: &Mapping, lines: &mut [Line]) -> Notes {
-    let fields = [Price, SalePrice, LocalPrice, Surcharge, Discount, Quantity, NewQuantity, OnHand];
-    let mut columns: Vec<_> = fields.iter().filter_map(|field| mapping.fields.get(field)).collect();
+pub fn simplify(mapping: &Mapping, lines: &mut [Line], notes: &mut Notes) {
+    let amounts = [Price, SalePrice, LocalPrice, Surcharge, Discount, Quantity, NewQuantity, OnHand];
+    let mut columns: Vec<_> = amounts.into_iter().flat_map(|field| mapping.columns(field)).collect();
     columns.extend(mapping.location_columns.iter().flat_map(|location| &location.columns));
-    let mut notes = Notes::default();
+    let whole: Vec<_> =
+        [ItemNumber, Cost, Held, PerCustomer, Expected].into_iter().flat_map(|field| mapping.columns(field)).collect();
     for line in lines {
-        for cell in line.cells.iter_mut().filter(|cell| columns.contains(&&cell.column)) {
-            if let Some(number) = written_out(cell.text()) {
+        for cell in line.cells.iter_mut().filter(|cell| columns.contains(&cell.column) || whole.contains(&cell.column))
+        {
+            if let Cow::Owned(text) = narrowed(&cell.raw) {
+                cell.raw = text.into();
+            }
+            if let Some(number) = written_out(cell.text()).filter(|_| columns.contains(&cell.column)) {
                 cell.raw = number.into();
                 cell.kind = Kind::Number;
                 notes.warn("numbers such as 4.999E+01, which a spreadsheet may have rounded", line.number);
             }
         }
     }
-    notes
 }
 
 /// Converts scientific notation to a plain number. Returns `None` for other texts, and for a number such as `1.2E+05`,
