@@ -3,8 +3,8 @@
 
 use super::Variant;
 use crate::{
-    Faults, Sheet, Unreadable,
-    mapping::field::Field,
+    COLUMNS, Faults, Sheet, Unreadable,
+    mapping::{field::Field, formats::Rule},
     messages::{bad_rows::RowError, faults::Code},
     reading::table::{Kind, Line, cell_name},
 };
@@ -33,7 +33,9 @@ impl Sheet {
     pub(super) fn check_shape(&self, line: &Line, is_regular: bool) -> Result<(), RowError> {
         let (Some(fields), Some(expected)) = (line.fields, self.header.1) else { return Ok(()) };
         let width = self.mapping.names.len();
-        if fields > expected || line.width() > width {
+        // In the basic native columns, a shifted cell cannot hide behind an empty one, so further separators do no harm.
+        let is_basic = self.mapping.follows(Rule::Exact) && width == COLUMNS.len() && line.filled().count() == width;
+        if fields > expected && !is_basic || line.width() > width {
             let cause = if is_regular { Code::ExtraCells } else { Code::BadRow };
             let why = format!("{fields} fields, not {width}: a text or price with a separator in it must be quoted");
             return Err(cause.with(why));

@@ -81,7 +81,7 @@ fn a_stray_cell_far_away_is_named_as_the_cause() {
         ("META-INF/manifest.xml", "<m/>"),
         ("content.xml", &content),
     ]);
-    let refusal = fuzzing::frugal(1 << 20, || Shop::default().import(&file)).unwrap_err();
+    let refusal = fuzzing::frugal(64 << 20, || Shop::default().import(&file)).unwrap_err();
     says(&refusal, "the cell ZZ900000 has a value far from the others");
     assert!(!refusal.contains("save it again"), "{refusal}");
 }

@@ -110,10 +110,9 @@ fn items_in_any_format_are_read_or_refused_with_a_reason() {
                 let is_told = remarks.iter().any(|remark| remark.contains("apostrophe"));
                 // A blank topic is no topic.
                 let is_blank = |text: &str| text.chars().all(|c| c.is_whitespace() || matches!(c, '\0' | '\u{feff}'));
-                let bare = |text: &str| match text {
-                    _ if is_blank(text) => String::new(),
-                    _ if is_told => text.trim_start_matches('\'').to_owned(),
-                    _ => text.to_owned(),
+                let bare = |text: &str| {
+                    let text = if is_told { text.trim_start_matches('\'') } else { text };
+                    if is_blank(text) { String::new() } else { text.to_owned() }
                 };
                 let converted = |text: &str| {
                     if form.row_end == "\n" { bare(text) } else { bare(&text.replace(form.row_end, "\n")) }

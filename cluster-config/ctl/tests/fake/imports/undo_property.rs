@@ -24,7 +24,7 @@ const PURPOSES: [&str; 7] = [
     "--existing update --stock keep",
     "--existing update --stock set",
 ];
-const ANSWERS: &str = "--column title=Name --column price=Price --changed-items overwrite  --count on-shelf";
+const ANSWERS: &str = "--column title=Name --column price=Price --changed-items overwrite --count on-shelf";
 
 /// A table of the items with these ids. The first two exchange their SKUs if `swaps_skus`.
 fn table(random: &mut StdRng, ids: &[u64], swaps_skus: bool, has_locations: bool) -> String {
@@ -73,6 +73,7 @@ fn run_or_kill(desk: &Desk, line: &str, write: usize, reply: Reply) -> Option<i3
     until("it ends or waits", || child.try_wait().unwrap().is_some() || desk.store.state().replies.is_empty());
     child.kill().unwrap();
     let status = child.wait().unwrap();
+    assert_ne!(status.code(), Some(2), "{line}");
     desk.store.state().replies.clear();
     status.code()
 }
