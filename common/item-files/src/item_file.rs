@@ -1,8 +1,10 @@
 //! Takes a file from its bytes to its entries, one chunk at a time.
 
 use std::{
-    collections::HashMap,
+    collections::{HashMap, VecDeque},
     io::{Read, Seek},
+    panic::resume_unwind,
+    thread,
 };
 
 use catalog_model::v2::Location;
@@ -10,12 +12,38 @@ use catalog_model::v2::Location;
 use crate::{
     Code, Entries, Faults, Notes, Options, Outline, Pricing, Sheet,
     messages::{bad_rows::skipping, summary::Summary},
-    reading::chunks::Chunks,
+    reading::{chunks::Chunks, raw_sheet::RawSheet},
 };
+
+/// The most chunks whose entries are read at the same time, each by a thread.
+const MAX_THREADS: usize = 4;
+
+/// What was read of one chunk.
+struct Chunk {
+    outline: Outline,
+    notes: Notes,
+    result: Result<(Entries, Summary), Faults>,
+}
+
+impl Chunk {
+    fn read(raw: Result<RawSheet, Faults>, options: &Options, locations: &[Location], pricing: Pricing) -> Self {
+        let mut outline = Outline::default();
+        let mut notes = Notes::default();
+        let result = raw.and_then(|raw| raw.recognise(options, locations, &mut outline)).and_then(|mut sheet| {
+            notes = std::mem::take(&mut sheet.notes);
+            let entries = sheet.entries(pricing, &mut notes)?;
+            let summary = sheet.summary(&entries.entries, pricing);
+            Ok((entries, summary))
+        });
+        Self { outline, notes, result }
+    }
+}
 
 /// A file that is being read. As an iterator it yields the entries of each chunk, or the questions about that chunk.
 pub struct ItemFile<'a, R> {
     chunks: Chunks<R>,
+    /// The chunks that have been read ahead.
+    ahead: VecDeque<Chunk>,
     options: &'a Options,
     locations: &'a [Location],
     pricing: Pricing,
@@ -42,6 +70,7 @@ impl<'a, R: Read + Seek> ItemFile<'a, R> {
     fn of(chunks: Chunks<R>, options: &'a Options, locations: &'a [Location], pricing: Pricing) -> Self {
         Self {
             chunks,
+            ahead: VecDeque::new(),
             options,
             locations,
             pricing,
@@ -59,21 +88,34 @@ impl<'a, R: Read + Seek> ItemFile<'a, R> {
 
     /// Reads the next chunk only as far as the meanings of its columns.
     pub fn next_sheet(&mut self) -> Option<Result<Sheet, Faults>> {
-        let mut outline = Outline::default();
         let raw = self.chunks.next(self.options)?;
-        let mut sheet = raw.and_then(|raw| raw.recognise(self.options, self.locations, &mut outline));
-        if self.outline.columns.is_empty() {
-            self.outline = outline;
-        }
+        let mut sheet = raw.and_then(|raw| raw.recognise(self.options, self.locations, &mut self.outline));
         if let Ok(sheet) = &mut sheet {
             self.notes.absorb(std::mem::take(&mut sheet.notes));
         }
         Some(sheet)
     }
 
-    fn entries(&mut self, sheet: &Sheet) -> Result<Entries, Faults> {
-        let entries = sheet.entries(self.pricing, &mut self.notes)?;
-        let summary = sheet.summary(&entries.entries, self.pricing);
+    fn read_ahead(&mut self) {
+        let Self { options, locations, pricing, .. } = *self;
+        let read = move |raw| Chunk::read(raw, options, locations, pricing);
+        let threads = thread::available_parallelism().map_or(1, usize::from).min(MAX_THREADS);
+        let mut raws = std::iter::from_fn(|| self.chunks.next(options)).take(threads);
+        let Some(first) = raws.next() else { return };
+        thread::scope(|scope| {
+            let others: Vec<_> = raws.map(|raw| scope.spawn(move || read(raw))).collect();
+            self.ahead.push_back(read(first));
+            self.ahead
+                .extend(others.into_iter().map(|other| other.join().unwrap_or_else(|panic| resume_unwind(panic))));
+        });
+    }
+
+    fn add(&mut self, Chunk { outline, notes, result }: Chunk) -> Result<Entries, Faults> {
+        if self.outline.columns.is_empty() {
+            self.outline = outline;
+        }
+        self.notes.absorb(notes);
+        let (entries, summary) = result?;
         match &mut self.summary {
             Some(earlier) => earlier.absorb(&summary),
             None => self.summary = Some(summary),
@@ -102,7 +144,10 @@ impl<R: Read + Seek> Iterator for ItemFile<'_, R> {
     type Item = Result<Entries, Faults>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let sheet = self.next_sheet()?;
-        Some(sheet.and_then(|sheet| self.entries(&sheet)))
+        if self.ahead.is_empty() {
+            self.read_ahead();
+        }
+        let chunk = self.ahead.pop_front()?;
+        Some(self.add(chunk))
     }
 }

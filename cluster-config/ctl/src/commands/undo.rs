@@ -10,7 +10,7 @@ use std::{
 use futures::{StreamExt, stream};
 use http_api::json::PreviewRequest;
 use import_plan::{
-    Undo, UndoPlan,
+    ITEMS_PATH, Undo, UndoPlan,
     record::{Event, Header, Outcome, Record},
     words::quoted,
 };
@@ -41,7 +41,7 @@ use crate::{
 const FIRST_ROWS: usize = 5;
 /// How often the undo is planned again, if the store refuses requests because it has changed meanwhile.
 const MAX_ROUNDS: usize = 8;
-const CONCURRENT_REQUESTS: usize = 8;
+const CONCURRENT_REQUESTS: usize = 4;
 
 pub async fn undo(tools: &mut Tools, args: &cli::Undo) -> Result<(), Failure> {
     let path = find(&args.file)?;
@@ -193,6 +193,14 @@ async fn carry_out(store: &Store, record: &Record, mut plan: UndoPlan) -> Result
     Ok(left)
 }
 
+/// Whether a request can be in flight beside others of its kind. One that changes a key or a kit may need an earlier
+/// one to have made room.
+fn is_independent(request: &PreviewRequest) -> bool {
+    let relates_items =
+        [r#""sku":"#, r#""source_id":"#, r#""parts":"#].iter().any(|name| request.body.get().contains(name));
+    request.if_match.is_some() || request.path == ITEMS_PATH && !relates_items
+}
+
 /// Sends `requests`, and returns the refusals. `attempts` counts those of each request that has a key of its own.
 async fn send(
     store: &Store,
@@ -201,8 +209,8 @@ async fn send(
 ) -> Result<Vec<String>, Failure> {
     let bar = output::bar(requests.iter().map(|request| request.lines.len() as u64).sum(), "taking back");
     let mut refusals = Vec::new();
-    // Withdrawals do not depend on each other, but batches may: one frees the SKU that the next gives back.
-    for group in requests.chunk_by(|one, next| one.if_match.is_some() && next.if_match.is_some()) {
+    for group in requests.chunk_by(|one, next| one.method == next.method && is_independent(one) && is_independent(next))
+    {
         let key_of = |request: &PreviewRequest| match &request.key {
             Some(key) => format!("{key}.{}", attempts.get(key).unwrap_or(&0)),
             None => key::fresh(),
