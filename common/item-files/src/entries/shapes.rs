@@ -33,7 +33,8 @@ impl Sheet {
     pub(super) fn check_shape(&self, line: &Line, is_regular: bool) -> Result<(), RowError> {
         let (Some(fields), Some(expected)) = (line.fields, self.header.1) else { return Ok(()) };
         let width = self.mapping.names.len();
-        // In the basic native columns, a shifted cell cannot hide behind an empty one, so further separators do no harm.
+        // In the basic native columns, a shifted cell cannot hide behind an empty one, so further separators do no
+        // harm.
         let is_basic = self.mapping.follows(Rule::Exact) && width == COLUMNS.len() && line.filled().count() == width;
         if fields > expected && !is_basic || line.width() > width {
             let cause = if is_regular { Code::ExtraCells } else { Code::BadRow };
