@@ -198,7 +198,9 @@ async fn carry_out(store: &Store, record: &Record, mut plan: UndoPlan) -> Result
 fn is_independent(request: &PreviewRequest) -> bool {
     let relates_items =
         [r#""sku":"#, r#""source_id":"#, r#""parts":"#].iter().any(|name| request.body.get().contains(name));
-    request.if_match.is_some() || request.path == ITEMS_PATH && !relates_items
+    // A kit has several tags, and must be gone before its parts, whose withdrawal would change it.
+    let withdraws_plain_item = request.if_match.as_ref().is_some_and(|tags| !tags.contains(','));
+    withdraws_plain_item || request.path == ITEMS_PATH && !relates_items
 }
 
 /// Sends `requests`, and returns the refusals. `attempts` counts those of each request that has a key of its own.

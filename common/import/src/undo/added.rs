@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use catalog_model::v2::Cursor;
+use catalog_model::{Version, v2::Cursor};
 use http_api::json::{ImportRow, ItemValues, JournalEntry, PreviewRequest};
 use item_files::StoredItem;
 
@@ -15,6 +15,9 @@ use crate::{Batch, record::Done, requests::new_request, shown_rows::described_ro
 const NUMBERED: &str =
     "added items that stay, off sale, because the file gave their numbers and a withdrawal would use those up";
 const IN_USE: &str = "added items that stay, off sale, because they were sold, held, changed or put into a kit since";
+
+/// How many commands may follow a kit's addition in its log entry. With more, the kit is only taken off sale.
+const MAX_LATER_COMMANDS: u32 = 64;
 
 #[derive(Debug, Default)]
 pub(super) struct AddedItems {
@@ -126,12 +129,12 @@ impl AddedItems {
                     removal.staying.insert(number);
                     continue;
                 }
-                // The entity tag of an item is the version of its last change, which for this one is its addition.
+
                 let request = new_request("DELETE", &format!("/v1/items/{number}"), &serde_json::Map::new(), vec![0]);
                 draft
                     .result
                     .requests
-                    .push(PreviewRequest { if_match: Some(format!("\"{}\"", found.entry.version)), ..request });
+                    .push(PreviewRequest { if_match: Some(tags_when_added(item, found.entry.version)), ..request });
                 draft.result.overview.withdrawn += 1;
                 draft.show(item, || described_row("withdraw", &item.title, "added by the import".to_owned()));
                 removal.withdrawn.insert(number);
@@ -139,4 +142,12 @@ impl AddedItems {
         }
         removal
     }
+}
+
+/// The entity tags that an item can have if it is unchanged since its addition at `version`. A kit gets its quantity,
+/// and with that a new tag, after the last command of the same log entry.
+fn tags_when_added(item: &StoredItem, version: Version) -> String {
+    let later = if item.is_kit() { MAX_LATER_COMMANDS } else { 0 };
+    let tags = (0..=later).map(|step| format!("\"{}\"", Version { n: version.n.wrapping_add(step), ..version }));
+    Vec::from_iter(tags).join(",")
 }

@@ -80,6 +80,15 @@ fn an_added_item_that_is_in_use_or_numbered_is_only_taken_off_sale() {
 }
 
 #[test]
+fn added_kits_are_withdrawn_with_their_added_parts() {
+    let rows: String =
+        (1..=9).map(|n| format!("K{n},Kit {n},9,,2 x P{n}; 1 x A\nP{n},Part {n},1,{},\n", n - 1)).collect();
+    let desk = after_import(&format!("sku,name,price,stock,parts\n{rows}"), "");
+    undo(&desk).expect(0).prints("18 items changed");
+    assert_eq!(desk.items().lines().count(), 1 + AS_BEFORE.len());
+}
+
+#[test]
 fn an_undone_delivery_can_be_imported_again() {
     let desk = shop_and("SKU,Qty\nA,6\n");
     for _ in 0..3 {
