@@ -11,7 +11,9 @@ use std::{
 use anyhow::{Context, anyhow, ensure};
 use catalog_model::{MAX_NUMBER, v2::NewItem};
 use cluster_layout::Layout;
-use item_files::{Code, Currency, Encoding, Faults, ItemFile, Notes, Options, Plan, Pricing, Unreadable, sets_parts};
+use item_files::{
+    Code, Currency, Encoding, Faults, ItemFile, Notes, Options, Plan, Pricing, Sheet, Unreadable, sets_parts,
+};
 
 const NO_CURRENCY: &str =
     "name the currency in the layout, as in currency = \"USD\"; for cluster-config dev, name it with --currency";
@@ -100,11 +102,10 @@ pub fn is_all_loaded(layout: &Layout, given: usize) -> bool {
     let options = Options { encoding: Encoding::for_label(b"latin1"), ..Options::default() };
     let is_empty = file.metadata().is_ok_and(|data| data.len() == 0);
     let mut file = ItemFile::new(file, &options, &[], Pricing::FormOnly);
-    match file.next_sheet() {
-        // Only a file in the store's own format has an item for each row. Of any other, the first items must suffice.
-        Some(Ok(sheet)) if sheet.is_own_format() => sheet.rows() <= given,
-        _ => is_empty || given > 0,
-    }
+    // Only a file in the store's own format has an item for each row. Of any other, the first items must suffice.
+    let rows =
+        std::iter::from_fn(|| file.next_sheet()).map(|sheet| Some(sheet.ok().filter(Sheet::is_own_format)?.rows()));
+    rows.sum::<Option<usize>>().map_or(is_empty || given > 0, |rows| rows <= given)
 }
 
 #[cfg(test)]

@@ -14,7 +14,6 @@ const MAX_NAME: usize = 200;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Choices {
     pub reading: Options,
-
     /// The name of a delivery, such as the number of its delivery note.
     pub delivery: Option<String>,
     /// Why the stock was counted, for the journal.

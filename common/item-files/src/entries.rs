@@ -4,7 +4,6 @@ pub mod amount_words;
 mod composites;
 mod debts;
 mod entry;
-
 pub mod flags;
 pub mod images;
 mod kits;

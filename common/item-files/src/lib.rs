@@ -31,7 +31,6 @@ mod writing;
 pub use columns::COLUMNS;
 pub use encoding_rs::Encoding;
 pub use entries::parts::{parse_parts, sets_parts, write_parts};
-
 pub use entries::{Entries, Entry, Pricing};
 pub use item_fields::{Access, Form, ITEM_FIELDS, ItemField, plain_fields};
 pub use item_file::ItemFile;
@@ -51,7 +50,6 @@ pub use plan::stored_item::StoredItem;
 pub use plan::{Count, Plan, Receipt, Step, difference, find_items, loose_key};
 pub use reading::heading_rows::HeadingRows;
 pub use reading::places::Places;
-
 pub use writing::count_sheet::CountSheet;
 pub use writing::export::ExportColumns;
 pub use writing::write::{CsvRow, For, write_header, write_row};

@@ -6,5 +6,4 @@ pub mod examples;
 pub mod faults;
 pub mod notes;
 pub mod outline;
-
 pub mod summary;

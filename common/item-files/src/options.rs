@@ -41,7 +41,6 @@ pub struct Options {
     pub hides_unknown_status: bool,
     pub blank_stock: Option<BlankStock>,
     pub changed_items: Option<ChangedItems>,
-
     /// Whether a delivery contains the units that were already on sale as promised (preorder) units.
     pub has_arrived: Option<bool>,
     pub zero_price: Option<ZeroPrice>,

@@ -3,13 +3,11 @@
 pub mod chunks;
 pub mod encodings;
 pub mod header;
-
 pub mod heading_rows;
 pub mod other_sheets;
 pub mod places;
 pub mod raw_sheet;
 pub mod record;
-
 pub mod split;
 pub mod table;
 pub mod text;

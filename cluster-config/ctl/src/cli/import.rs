@@ -296,7 +296,6 @@ impl Import {
             zero_price: self.zero_price,
             blank_stock: self.blank_stock,
             changed_items: self.changed_items,
-
             has_arrived: self.arrived,
             ..self.reading.options()
         }

@@ -19,7 +19,6 @@ pub async fn locations(store: &Store) -> Result<Vec<Location>, Failure> {
     Ok(list.locations)
 }
 
-/// Adds the locations that an import needs.
 pub async fn location(tools: &mut Tools, action: LocationAction) -> Result<(), Failure> {
     let listed = match action {
         LocationAction::List => tools.store.read::<LocationList>(StoreRequest::get("/v1/locations")).await?.locations,

@@ -37,7 +37,6 @@ pub(super) struct Reader<'a> {
     /// The field in which an unrecognised status was last found.
     pub unknown_status: Option<Field>,
     pub notes: Notes,
-
     /// The titles that occur in several rows. Empty unless titles are used as keys.
     pub repeated_titles: HashSet<&'a str>,
     /// The parts of each composite item (another system's kit), by line number.
@@ -68,7 +67,6 @@ impl<'a> Reader<'a> {
             unknown_status: None,
             separators,
             notes,
-
             repeated_titles,
             composites: HashMap::new(),
         }

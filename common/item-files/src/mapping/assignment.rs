@@ -37,7 +37,6 @@ impl Mapping {
         self.join_barcodes_of_sheets(lines);
         if options.drops_identical_rows {
             let identical = self.identical_rows(lines);
-
             for line in lines.extract_if(.., |line| identical.contains(&line.number)) {
                 self.remarks.add("rows that repeat an earlier row exactly, left out", line.number);
             }

@@ -85,7 +85,6 @@ impl<'a> Index<'a> {
         entries: Vec<Entry>,
         skipped: &[Entry],
         is_partial: bool,
-
         notes: &mut Notes,
         bad_rows: &mut BadRows,
     ) -> Result<Vec<Matched<'a>>, Faults> {
