@@ -132,7 +132,7 @@ async fn mistakes_are_corrected() {
     admin.visit("import", "Choose a file").await;
     admin.upload("item_number,Location,Qty\n1,north,9\n", "Say what this file is for").await;
     admin.choose("It is a count: the units replace the stock").await;
-    admin.is_read("count include them?").await;
+    admin.is_read("whether the quantities include such units").await;
     admin.choose("Everything on the shelf was counted").await;
     admin.is_read("stock at north 5 → 9").await;
     admin.imports("Import 1 item", "1 changed").await;

@@ -238,6 +238,7 @@ async fn a_scan_is_safe_in_every_dialog() {
         admin.scan_all_over_dialogs(buttons).await;
     }
     dialogs_that_follow_others(&admin).await;
+    dialog_of_an_undo(&admin).await;
     dialogs_of_a_bulk_change(&admin).await;
     dialog_of_a_closed_store(&admin).await;
 
@@ -248,6 +249,17 @@ async fn a_scan_is_safe_in_every_dialog() {
     unvisited.retain(|call| !stacks.as_str().unwrap().contains(call));
     assert!(unvisited.is_empty(), "this test must also open the dialogs of {unvisited:?}");
     admin.has_no_errors().await;
+}
+
+async fn dialog_of_an_undo(admin: &Admin) {
+    admin.redraw("import").await;
+    admin.upload("SKU,Name,Price\nZ,Zither,90\n", "Import 1 item").await;
+    admin.imports("Import 1 item", "Imported: 1 new").await;
+    admin.close_dialog().await;
+    admin.open_with("Undo").await;
+    admin.sees(DIALOG, "Items withdrawn for good: 1").await;
+    admin.scan_all_over_dialog().await;
+    admin.close_dialog().await;
 }
 
 async fn dialogs_that_follow_others(admin: &Admin) {
