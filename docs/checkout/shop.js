@@ -3,7 +3,7 @@
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
 
-import { CancellationUnclear, CountedSince, NoSuchOrder, NotOwner, OutOfStock, Refused, Store, StoreClosed } from "catalog-store";
+import { CancellationUnclear, CountedSince, NoSuchHold, NoSuchOrder, NotOwner, OutOfStock, Refused, Store, StoreClosed } from "catalog-store";
 
 const store = new Store(process.env.STORE ?? "http://127.0.0.1:35303", {
   token: process.env.CATALOG_STORE_TOKEN,
@@ -99,8 +99,8 @@ async function settle(payment, id) {
     return refunded ? null : buy(payment, id);
   });
   if (!order && metadata.sold) throw new ReviewError("it may have been shipped, but the store has no order");
-  // After this, no request that is on its way can buy it.
-  if (!order) await store.orders.cancel(id, { unless_bought: true });
+  // Somebody has paid money back, so the checkout is given up.
+  if (!order && refunded) await store.orders.cancel(id, { unless_bought: true });
   if (status === "pending" && order) await mark(payment, "placed");
   if (status === "pending") return "pending";
   if (!order || order.state === "cancelled") return refund(payment.id, amount, amount - refunded);
@@ -126,23 +126,31 @@ async function mark({ id, metadata }, name) {
 async function buy(payment, id) {
   // Only an order that the store once had may pass while it is closed. A new one could take a lost order's units.
   const lost = payment.metadata.sold || payment.metadata.placed ? true : undefined;
-  let hold;
   try {
-    hold = await store.holds.get(id, { read: "linearizable" }).catch((gone) => {
-      if (gone.code !== "no-such-hold" || gone.order || gone.cancelled || gone.released) throw gone;
-      // After a restore: hold it again, under the same id.
-      const lines = Array.from(JSON.parse(payment.metadata.lines), ([n, q, c]) => ({ item_number: n, quantity: q, max_unit_cost: c }));
-      const discount = Number(payment.metadata.discount ?? 0) || null;
-      return store.holds.create(lines, { key: id, lost, discount, customer: payment.metadata.customer || null });
-    });
-    if (!paysFor(payment, hold)) throw new ReviewError("the amount is not the total of the hold");
-    return await store.holds.buy(id, { lost });
+    const hold = await openHold(payment, id, lost);
+    if (hold && !paysFor(payment, hold)) throw new ReviewError("the amount is not the total of the hold");
+    return await store.holds.settle(id, { lost });
   } catch (error) {
-    if (!isFinal(error) || error.order) throw error; // With `order`, another callback was faster.
-    if (error.cancelled || error.released || error.code === "cancelled") return null;
-    if (hold && error.item_number && error.code !== "not-on-sale") return null; // It has ended, and its units are gone.
+    if (!isFinal(error)) throw error;
     throw new ReviewError(`its sale is paused, or the store has lost it and cannot sell it again: ${error.message}`);
   }
+}
+
+// Null if it was bought, cancelled or released. A hold that a restore has lost is made again, under its old id.
+/** @param {Json} payment @param {string} id @param {boolean} [lost] */
+async function openHold({ metadata }, id, lost) {
+  try {
+    return await store.holds.get(id, { read: "linearizable" });
+  } catch (gone) {
+    if (!(gone instanceof NoSuchHold)) throw gone;
+    if (gone.order || gone.cancelled || gone.released) return null;
+  }
+  const lines = Array.from(JSON.parse(metadata.lines), ([n, q, c]) => ({ item_number: n, quantity: q, max_unit_cost: c }));
+  const options = { key: id, lost, discount: Number(metadata.discount ?? 0) || null, customer: metadata.customer || null };
+  return store.holds.create(lines, options).catch((error) => {
+    if (!["already-bought", "cancelled", "no-such-hold"].includes(error.code)) throw error;
+    return null; // Another request was faster.
+  });
 }
 
 // Gives back the rest of all that was paid. A second refund is refused, so the payment tells the result.

@@ -11,7 +11,9 @@ from urllib.parse import quote
 import httpx
 
 from catalog_store import (
+    AlreadyBought,
     CancellationUnclear,
+    Cancelled,
     CountedSince,
     NoSuchHold,
     NoSuchOrder,
@@ -115,10 +117,10 @@ def settle(payment: Json, id: str) -> str:
         order: types.Order | None = store.orders.get(id, read="linearizable")
     except NoSuchOrder:
         order = None if payment["refunded"] else buy(payment, id)
-    if order is None:
-        if payment["metadata"].get("sold"):
-            raise ReviewError("it may have been shipped, but the store has no order")
-        store.orders.cancel(id, unless_bought=True)  # After this, no request that is on its way can buy it.
+    if order is None and payment["metadata"].get("sold"):
+        raise ReviewError("it may have been shipped, but the store has no order")
+    if order is None and payment["refunded"]:  # Somebody has paid money back, so the checkout is given up.
+        store.orders.cancel(id, unless_bought=True)
     if payment["status"] == "pending":
         if order:
             mark(payment, "placed")
@@ -145,31 +147,32 @@ def buy(payment: Json, id: str) -> types.Order | None:
     """Returns the payment's order, or None if the store says that there will be none."""
     # Only an order that the store once had may pass while it is closed. A new one could take a lost order's units.
     lost = True if payment["metadata"].get("sold") or payment["metadata"].get("placed") else None
-    hold = None
     try:
-        try:
-            hold = store.holds.get(id, read="linearizable")
-        except NoSuchHold as gone:
-            if gone.order or gone.cancelled or gone.released:
-                raise
-            # After a restore: hold it again, under the same id.
-            kept = json.loads(payment["metadata"]["lines"])
-            lines: Any = [{"item_number": n, "quantity": q, "max_unit_cost": c} for n, q, c in kept]
-            customer = payment["metadata"].get("customer") or None
-            discount = int(payment["metadata"].get("discount", 0)) or None
-            hold = store.holds.create(lines, key=id, customer=customer, discount=discount, lost=lost)
-        if not pays_for(payment, hold):
+        hold = open_hold(payment, id, lost)
+        if hold and not pays_for(payment, hold):
             raise ReviewError("the amount is not the total of the hold")
-        return store.holds.buy(id, lost=lost)
+        return store.holds.settle(id, lost=lost)
     except Refused as refusal:
-        # Another callback was faster, the token is wrong, or the store is closed.
-        if refusal.order or refusal.status in (401, 403, 503):
+        if refusal.status in (401, 403, 503):  # The token is wrong, or the store is closed.
             raise
-        if refusal.cancelled or refusal.released or refusal.code == "cancelled":
-            return None
-        if hold and refusal.item_number and refusal.code != "not-on-sale":  # It has ended, and its units are gone.
-            return None
         raise ReviewError(f"its sale is paused, or the store has lost it and cannot sell it again: {refusal}") from None
+
+
+def open_hold(payment: Json, id: str, lost: bool | None) -> types.Hold | None:
+    """None if it was bought, cancelled or released. A hold that a restore has lost is made again, under its old id."""
+    try:
+        return store.holds.get(id, read="linearizable")
+    except NoSuchHold as gone:
+        if gone.order or gone.cancelled or gone.released:
+            return None
+    kept = json.loads(payment["metadata"]["lines"])
+    lines: Any = [{"item_number": n, "quantity": q, "max_unit_cost": c} for n, q, c in kept]
+    customer = payment["metadata"].get("customer") or None
+    discount = int(payment["metadata"].get("discount", 0)) or None
+    try:
+        return store.holds.create(lines, key=id, customer=customer, discount=discount, lost=lost)
+    except (AlreadyBought, Cancelled, NoSuchHold):  # Another request was faster.
+        return None
 
 
 def refund(id: str, amount: int, rest: int) -> str:

@@ -42,7 +42,7 @@ export interface Page<Entry> {
   next: string | null;
 }
 
-/** An item's number, or its SKU as text. */
+/** An item's number, or its SKU as text, with or without `sku:`. */
 export type ItemId = number | string;
 /** `key` is the idempotency key. If it is omitted, the library generates a key for this call. */
 type Key = { key?: string } & CallOptions;
@@ -76,7 +76,11 @@ export class Store {
   constructor(urls: string | string[], options?: StoreOptions);
 
   items: {
-    get(item: ItemId, options?: Read): Promise<T.Item>;
+    /**
+     * Returns an item, even if it is not on sale. `stock: true` adds the same figures as in a list. For an item that is
+     * not on sale, it needs the right `read`.
+     */
+    get(item: ItemId, options?: { stock?: boolean } & Read): Promise<T.Item>;
     /**
      * Looks up items by SKU, with one request per 200 SKUs. The result omits unknown SKUs and, by default, items that
      * are not on sale.
@@ -215,6 +219,16 @@ export class Store {
      * `shipped`, throws `LocationUnclear` if the units could have left several shelves: pass `locations`.
      */
     buy(id: string, options?: { ahead?: boolean; shipped?: boolean; locations?: string[] } & Lost & CallOptions): Promise<T.Order>;
+    /**
+     * Turns a paid hold into its order, or returns null if the id is cancelled for good. Safe to repeat.
+     *
+     * If the hold was released, or has ended and its units are gone, this call cancels it, so that no delayed request
+     * can buy it. With `keep` or `lost`, missing units throw their refusal instead, and the hold can be bought later.
+     *
+     * An error settles nothing: neither ship nor refund, and call again. That includes `NoSuchHold`, because an unknown
+     * hold may have been bought before a restore, and `NotOnSale`, because the sale may only be paused.
+     */
+    settle(id: string, options?: { keep?: boolean } & Lost & CallOptions): Promise<T.Order | null>;
     extend(id: string, options: { seconds: number } & Key): Promise<T.Hold>;
     /** Releases a hold, which frees its units. Safe to repeat. */
     release(id: string, options?: CallOptions): Promise<void>;

@@ -57,6 +57,7 @@ export interface ImportRow {
   tracked?: boolean | null;
   on_sale?: boolean | null;
   requires_shipping?: boolean | null;
+  fee?: boolean | null;
   opens_at?: Date | string | null;
   parts?: Array<NewPart> | null;
 }
@@ -82,6 +83,7 @@ export interface ItemChange {
   tracked?: boolean | null;
   on_sale?: boolean | null;
   requires_shipping?: boolean | null;
+  fee?: boolean | null;
   opens_at?: Date | string | null;
   parts?: Array<NewPart> | null;
 }
@@ -123,6 +125,7 @@ export interface ItemValues {
   tracked?: boolean | null;
   on_sale?: boolean | null;
   requires_shipping?: boolean | null;
+  fee?: boolean | null;
   opens_at?: Date | string | null;
   parts?: Array<NewPart> | null;
 }
@@ -151,7 +154,7 @@ export interface LocationChange {
 export interface NewItem {
   item_number?: number | null;
   title: string;
-  topic: string;
+  topic?: string;
   cost: number;
   quantity?: number;
   per_customer?: number | null;
@@ -166,6 +169,7 @@ export interface NewItem {
   tracked?: boolean | null;
   on_sale?: boolean | null;
   requires_shipping?: boolean | null;
+  fee?: boolean | null;
   opens_at?: Date | string | null;
   parts?: Array<NewPart> | null;
 }

@@ -33,12 +33,14 @@ export class DiscountTooLarge extends Refused {}
 export class EditConflict extends Refused {}
 export class ErasureUnconfirmed extends Refused {}
 export class Expired extends Refused {}
+export class FeeInUse extends Refused {}
 export class FetchedAhead extends Refused {}
 export class ForeignPage extends Refused {}
 export class HeadersTooLarge extends Refused {}
 export class Invalid extends Refused {}
 export class InvalidItem extends Refused {}
 export class InvalidOrder extends Refused {}
+export class ItemIsFee extends Refused {}
 export class ItemIsKit extends Refused {}
 export class KeyReused extends Refused {}
 export class LimitReached extends Refused {}

@@ -1,7 +1,7 @@
 // The methods for the `/v1` routes, grouped by resource. They are documented in index.d.ts.
 
-import { OutcomeUnknown, refusalOf } from "./errors.js";
-import { NoSuchHold } from "./refusals.js";
+import { OutcomeUnknown, refusalOf, Refused } from "./errors.js";
+import { AlreadyBought, NoSuchHold, NoSuchOrder } from "./refusals.js";
 import { hasMore } from "./transport.js";
 import { verifyWebhook } from "./webhooks.js";
 import { channelOrderPath, checked, checkedKey, itemOf, itemPath, matchesNothing, members, named, queryString, segment, skuGroups } from "./wire.js";
@@ -11,6 +11,9 @@ import { channelOrderPath, checked, checkedKey, itemOf, itemPath, matchesNothing
 
 /** The minimum timeout for testing a webhook, because a front end waits up to 35 s for the webhook's receiver. */
 const TEST_SECONDS = 45;
+
+/** The refusals with which the store says that a hold has ended, and that this customer cannot have its units now. */
+const UNITS_GONE = ["cannot-fill", "customer-needed", "limit-reached", "no-such-item", "not-open", "not-served", "out-of-stock"];
 
 /** @param {import("./transport.js").Transport} http */
 export function resources(http) {
@@ -33,9 +36,32 @@ export function resources(http) {
     for await (const page of http.pages(path, query)) yield* page[member].map(convert);
   }
 
+  /** @param {number | string} item */
+  const pathOf = async (item) => itemPath(await http.withoutPrefix(item));
+
+  /** @param {string} id */
+  async function standingOrder(id) {
+    const order = await orders.get(id, { read: "linearizable" });
+    return order.state === "cancelled" ? null : order;
+  }
+
   /** @type {Declared["items"]} */
   const items = {
-    get: async (item, query = {}) => itemOf(await http.read(itemPath(item), query)),
+    async get(given, options = {}) {
+      const { stock, ...recency } = named(options);
+      const item = await http.withoutPrefix(given);
+      const path = itemPath(item);
+      if (!stock) return itemOf(await http.read(path, recency));
+      // Only lists have an item together with its stock.
+      const filters = { ...recency, stock: true, [typeof item === "string" ? "sku" : "numbers"]: [item] };
+      const [onSale] = (await items.page(filters)).data;
+      if (onSale) return onSale;
+      // Throws `NoSuchItem`, also for a token that may not list the items that are off sale.
+      await http.read(path, recency);
+      const [offSale] = (await items.page({ ...filters, on_sale: "any" })).data;
+      if (!offSale) throw noSuchItem(item);
+      return offSale;
+    },
     async bySku(skus, filters) {
       const found = new Map();
       for (const sku of skuGroups(skus)) {
@@ -48,8 +74,8 @@ export function resources(http) {
     summary: async (filters = {}) =>
       (matchesNothing(filters) ? { ...(await http.read("/items:summary", {})), total: 0, topics: [] } : http.read("/items:summary", filters)),
     create: async ({ key, ...item }) => itemOf(await http.write("POST", "/items", members(item), key)),
-    update: async (item, { key, ...change }) => itemOf(await http.write("PATCH", itemPath(item), checked(change), key)),
-    withdraw: async (item, { key, ...query } = {}) => void (await http.write("DELETE", itemPath(item) + queryString(query), null, key)),
+    update: async (item, { key, ...change }) => itemOf(await http.write("PATCH", await pathOf(item), checked(change), key)),
+    withdraw: async (item, { key, ...query } = {}) => void (await http.write("DELETE", (await pathOf(item)) + queryString(query), null, key)),
     batch: async (items, { key, ...options } = {}) => http.write("POST", "/items:batch", members({ ...options, items }), key),
     async *changes(query = {}) {
       for await (const page of http.pages("/items:changes", query)) {
@@ -59,14 +85,14 @@ export function resources(http) {
       }
     },
     watch: (options = {}) => http.events("/watch", options, "change"),
-    waitingList: async (item) => http.read(`${itemPath(item)}/waiting-list`, {}),
-    open: async (item) => http.write("POST", `${itemPath(item)}/open`),
+    waitingList: async (item) => http.read(`${await pathOf(item)}/waiting-list`, {}),
+    open: async (item) => http.write("POST", `${await pathOf(item)}/open`),
   };
 
   /** @type {Declared["stock"]} */
   const stock = {
-    get: async (item, query = {}) => http.read(`${itemPath(item)}/stock`, query),
-    count: async (item, { key, ...count }) => http.write("PUT", `${itemPath(item)}/stock`, members(count), key),
+    get: async (item, query = {}) => http.read(`${await pathOf(item)}/stock`, query),
+    count: async (item, { key, ...count }) => http.write("PUT", `${await pathOf(item)}/stock`, members(count), key),
     batch: async (counts, { key, ...options } = {}) => http.write("POST", "/stock:batch", members({ ...options, counts }), key),
     transfer: async (lines, { key, ...options }) => http.write("POST", "/transfers", members({ ...options, lines }), key),
     async report({ progress, ...filters } = {}) {
@@ -129,6 +155,30 @@ export function resources(http) {
       const { shipped, locations, ...query } = /** @type {typeof options} */ (checked(options));
       const body = shipped || locations ? { shipped, locations } : null;
       return placed(await http.write("POST", `/holds/${segment(id)}/order${queryString(query)}`, body, null, id));
+    },
+    async settle(id, options = {}) {
+      const { lost, keep, ...unknown } = named(options);
+      for (const name in unknown) throw new TypeError(`there is no option ${name}: known are lost and keep`);
+      try {
+        return await holds.buy(id, { lost });
+      } catch (refusal) {
+        if (!(refusal instanceof Refused)) throw refusal;
+        const { cancelled, released } = refusal.problem;
+        const { code } = refusal;
+        if (code === "cancelled" || cancelled) return null;
+        if (code === "no-such-hold" && !released) {
+          // The order may have been placed without a hold, under the same key.
+          return standingOrder(id).catch((error) => Promise.reject(error instanceof NoSuchOrder ? refusal : error));
+        }
+        if (!(released || (UNITS_GONE.includes(code) && !keep && !lost))) throw refusal;
+      }
+      try {
+        await orders.cancel(id, { unless_bought: true });
+        return null;
+      } catch (error) {
+        if (!(error instanceof AlreadyBought)) throw error;
+        return standingOrder(id);
+      }
     },
     extend: async (id, { key, ...change }) => http.write("PATCH", `/holds/${segment(id)}`, change, key),
     async release(id) {
@@ -214,6 +264,12 @@ const shipmentPath = (order, shipment) => `/orders/${segment(order)}/shipments/$
 function keyed(options) {
   checkedKey(options?.key);
   return options;
+}
+
+/** @param {number | string} item */
+function noSuchItem(item) {
+  const detail = `there is no item ${JSON.stringify(item)}: check its number or SKU`;
+  return refusalOf({ type: "/problems/no-such-item", title: "No such item", status: 404, detail });
 }
 
 /** @param {Order} order */

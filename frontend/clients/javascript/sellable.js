@@ -6,7 +6,7 @@ export function sellableUnits({ sellable }, options) {
     throw new TypeError("give the number for an item that never runs out, as in { unlimited: 99 }");
   }
   if (sellable === undefined) {
-    throw new TypeError("sellable was not fetched: use stock.get, items.changes, or a list with { stock: true }");
+    throw new TypeError("sellable was not fetched: pass { stock: true } to items.get or a list, or use stock.get");
   }
   return sellable ?? options.unlimited;
 }

@@ -1,7 +1,7 @@
 // Sends HTTP requests and reads event streams. The class `Attempts` decides when and where to retry.
 
 import { refusalOf } from "./errors.js";
-import { NoSuchItem } from "./refusals.js";
+import { NoSuchItem, NotPermitted, TokenNeeded } from "./refusals.js";
 import { Attempts, now } from "./retries.js";
 import { checkedKey, eventParser, filtersOf, itemPath, matchesNothing, queryString, webCrypto } from "./wire.js";
 
@@ -134,6 +134,21 @@ export class Transport {
   }
 
   /**
+   * Turns `sku:X` into the SKU `X`, but only if the store says that no item has the SKU `sku:X` itself.
+   * @param {number | string} item
+   */
+  async withoutPrefix(item) {
+    if (typeof item !== "string" || !item.startsWith("sku:")) return item;
+    try {
+      await this.read(itemPath(item), { read: "linearizable" });
+    } catch (error) {
+      if (error instanceof NoSuchItem) return item.slice("sku:".length);
+      if (!(error instanceof NotPermitted || error instanceof TokenNeeded)) throw error;
+    }
+    return item;
+  }
+
+  /**
    * Replaces a SKU in the filter `item` with the item's number, because the server accepts only numbers. A string of
    * digits that matches no SKU is used as an item number.
    * @param {object} query
@@ -141,8 +156,9 @@ export class Transport {
   async resolved(query) {
     const filters = filtersOf(query);
     if (typeof filters.item !== "string") return filters;
+    const path = itemPath(await this.withoutPrefix(filters.item));
     try {
-      filters.item = (await this.read(itemPath(filters.item), { read: "linearizable" })).item_number;
+      filters.item = (await this.read(path, { read: "linearizable" })).item_number;
     } catch (error) {
       if (!(error instanceof NoSuchItem && /^\d+$/.test(filters.item))) throw error;
     }

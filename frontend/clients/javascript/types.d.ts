@@ -18,6 +18,7 @@ export interface BasketLine {
   returned_total?: number;
   refunded?: number;
   parts?: Array<BasketPart>;
+  fee?: boolean;
 }
 
 export interface BasketPart {
@@ -86,6 +87,7 @@ export interface Hold {
   basket?: Array<BasketLine>;
   discount?: number;
   by?: string;
+  waiting_for?: Array<UnitsToShip>;
 }
 
 export interface HoldSummary {
@@ -145,6 +147,8 @@ export interface Item {
   warnings?: Array<StockWarning>;
   parts?: Array<KitPart>;
   unsold?: number;
+  fee?: boolean;
+  preorder?: number;
   in_stock: boolean;
 }
 
@@ -194,6 +198,7 @@ export interface JournalEntry {
   order_reference?: string;
   revision?: number;
   channel?: string;
+  sold_at?: string;
   amount?: number;
 }
 
@@ -280,6 +285,7 @@ export interface Order {
   basket?: Array<BasketLine>;
   discount?: number;
   returned_total?: number;
+  return_amount?: number;
   refunded?: number;
   waiting_for?: Array<UnitsToShip>;
   without_shipping?: Array<UnitsOfItem>;
@@ -299,6 +305,7 @@ export interface OrderEntry {
   order_reference?: string;
   revision?: number;
   channel?: string;
+  sold_at?: string;
   amount?: number;
 }
 
@@ -406,6 +413,7 @@ export interface ReportedOrder {
   unmatched: boolean;
   locations?: Array<string>;
   sold_at?: string;
+  counts_at?: string;
   discount?: number;
   kept?: Array<ReportedLine>;
 }
@@ -434,6 +442,10 @@ export interface SalesCorrections {
 }
 
 export interface SalesDiscounts {
+  amount: number;
+}
+
+export interface SalesLate {
   amount: number;
 }
 
@@ -469,6 +481,7 @@ export interface SalesRow {
   corrected?: SalesCorrections;
   discounted?: SalesDiscounts;
   unmatched?: SalesUnmatched;
+  late?: SalesLate;
 }
 
 export interface SalesSum {
@@ -484,6 +497,7 @@ export interface SalesTotals {
   corrected?: SalesCorrections;
   discounted?: SalesDiscounts;
   unmatched?: SalesUnmatched;
+  late?: SalesLate;
 }
 
 export interface SalesUnmatched {
@@ -552,6 +566,7 @@ export interface Stock {
   promised?: number;
   sellable?: number | null;
   unsold?: number;
+  preorder?: number;
 }
 
 export interface StockReport {

@@ -15,6 +15,7 @@
  * @property {number} [returned_total]
  * @property {number} [refunded]
  * @property {Array<BasketPart>} [parts]
+ * @property {boolean} [fee]
  */
 
 /**
@@ -73,6 +74,7 @@
  * @property {Array<BasketLine>} [basket]
  * @property {number} [discount]
  * @property {string} [by]
+ * @property {Array<UnitsToShip>} [waiting_for]
  */
 
 /**
@@ -149,6 +151,8 @@
  * @property {Array<StockWarning>} [warnings]
  * @property {Array<KitPart>} [parts]
  * @property {number} [unsold]
+ * @property {boolean} [fee]
+ * @property {number} [preorder]
  */
 
 /**
@@ -166,6 +170,7 @@
  * @property {string} [order_reference]
  * @property {number} [revision]
  * @property {string} [channel]
+ * @property {string} [sold_at]
  * @property {number} [amount]
  */
 
@@ -249,6 +254,7 @@
  * @property {Array<BasketLine>} [basket]
  * @property {number} [discount]
  * @property {number} [returned_total]
+ * @property {number} [return_amount]
  * @property {number} [refunded]
  * @property {Array<UnitsToShip>} [waiting_for]
  * @property {Array<UnitsOfItem>} [without_shipping]
@@ -388,6 +394,7 @@
  * @property {boolean} unmatched
  * @property {Array<string>} [locations]
  * @property {string} [sold_at]
+ * @property {string} [counts_at]
  * @property {number} [discount]
  * @property {Array<ReportedLine>} [kept]
  */
@@ -407,6 +414,11 @@
 
 /**
  * @typedef {object} SalesDiscounts
+ * @property {number} amount
+ */
+
+/**
+ * @typedef {object} SalesLate
  * @property {number} amount
  */
 
@@ -445,6 +457,7 @@
  * @property {SalesCorrections} [corrected]
  * @property {SalesDiscounts} [discounted]
  * @property {SalesUnmatched} [unmatched]
+ * @property {SalesLate} [late]
  */
 
 /**
@@ -462,6 +475,7 @@
  * @property {SalesCorrections} [corrected]
  * @property {SalesDiscounts} [discounted]
  * @property {SalesUnmatched} [unmatched]
+ * @property {SalesLate} [late]
  */
 
 /**

@@ -13,6 +13,7 @@ use tests::{Options, TestCluster};
 use tokio::process::Command;
 
 const SCENARIOS: [&str; 4] = ["scenarios_faults", "scenarios_routes", "scenarios_reads", "scenarios_channels"];
+const SIGNATURES: &str = "tests/suites/released-api/manual_signatures.py";
 const NAMES: &str = "tests/suites/released-api/names.py";
 
 #[tokio::test]
@@ -155,12 +156,18 @@ async fn the_javascript_library_keeps_its_released_names() {
     }
 }
 
+#[tokio::test]
+async fn the_manual_has_the_signatures_of_both_libraries() {
+    let Some(path) = python_path(&["python-clients"]).filter(|_| has("node", "nodejs")) else { return };
+    passes(Command::new("python3").arg(file(SIGNATURES)).env("PYTHONPATH", path)).await;
+}
+
 async fn scenarios(library: &str) {
     let Some(path) = python_path(&["python-clients"]) else { return };
     // These need a store of their own, because they change its currency.
     passes(unittest(&path).arg("scenarios_questions").env("LIBRARY", library)).await;
-    // These turn shipments on.
-    passes(unittest(&path).arg("scenarios_access").env("LIBRARY", library)).await;
+    // These move the clock, and turn shipments on.
+    passes(unittest(&path).args(["scenarios_settling", "scenarios_access"]).env("LIBRARY", library)).await;
     passes(unittest(&path).args(SCENARIOS).env("LIBRARY", library)).await;
 }
 

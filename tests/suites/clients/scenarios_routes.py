@@ -12,7 +12,7 @@ from standardwebhooks.webhooks import Webhook
 
 import cluster
 from cluster import Json
-from proxy import lose_response
+from proxy import lose_response, problem
 from scenario import Scenario, lines, new_key
 
 
@@ -31,6 +31,39 @@ class Routes(Scenario):
         self.assertEqual(len(list(self.iterate("items.list", numbers=[item["item_number"], 1], stock=True))), 2)
         self.call("items.withdraw", sku, end_holds=True)
         self.assertEqual(self.fails("NoSuchItem", "items.get", sku)["code"], "no-such-item")
+
+    def test_a_new_item_needs_no_topic(self) -> None:
+        self.assertEqual(self.call("items.create", title="Pen", cost=5, quantity=1)["topic"], "Other")
+
+    def test_one_item_has_the_stock_that_a_list_has(self) -> None:
+        item = cluster.new_item(per_customer=4)
+        self.call("holds.create", lines(item, 3), key=new_key(), customer="ada")
+        for on_sale, sellable in [(True, 7), (False, 0)]:
+            self.call("items.update", item["sku"], on_sale=on_sale)
+            [listed] = self.call("items.page", sku=item["sku"], on_sale="any", stock=True)["data"]
+            self.assertEqual((listed["held"], listed["sellable"]), (3, sellable))
+            for name in (item["item_number"], item["sku"], f"sku:{item['sku']}"):
+                self.assertEqual(self.call("items.get", name, stock=True, read="linearizable"), listed)
+        self.assertNotIn("held", self.call("items.get", item["sku"], stock=False))
+        self.fails("NoSuchItem", "items.get", "unknown", stock=True)
+
+    def test_an_item_may_be_named_as_in_a_url(self) -> None:
+        item = cluster.new_item(opens_at="2999-01-01T00:00:00Z")
+        number, name = item["item_number"], f"sku:{item['sku']}"
+        self.assertEqual(self.call("items.update", name, cost=7)["item_number"], number)
+        self.call("stock.count", name, on_hand=4, if_on_hand=10)
+        self.assertEqual(self.call("stock.get", name)["on_hand"], 4)
+        for method in ("items.waiting_list", "items.open"):
+            self.assertEqual(self.call(method, name)["waiting"], 0)
+        self.assertEqual(self.call("journal.page", item=name), self.call("journal.page", item=number))
+        # An item whose own SKU has the prefix comes first.
+        namesake = cluster.new_item(sku=name)
+        self.assertEqual(self.call("items.get", name)["item_number"], namesake["item_number"])
+        self.call("items.withdraw", name)
+        self.assertEqual(self.call("items.get", name)["item_number"], number)
+        # So a token that cannot rule such an item out must not change the other.
+        self.proxies.script.append(problem(403, "not-permitted"))
+        self.fails("NoSuchItem", "items.withdraw", name)
 
     def test_many_skus_take_few_requests(self) -> None:
         prefix = uuid.uuid4().hex[:4]

@@ -10,7 +10,6 @@ import logging
 import uuid
 from collections import Counter
 from collections.abc import Iterable
-from contextlib import suppress
 from decimal import Decimal
 from functools import partial
 from typing import Any, NamedTuple
@@ -174,16 +173,16 @@ def has_parcels(attempt: Attempt) -> bool:
 def _buy(attempt: Attempt, order: Any, lost: bool | None) -> types.Order:
     """Buys the hold, or places the order again if a restore has lost it."""
     try:
-        return store().holds.buy(attempt.key, lost=lost)
-    except NoSuchHold as absent:
-        if absent.released or absent.cancelled:
-            raise
-    # An earlier run may already have placed the order again, with a body that a retry would not match.
-    with suppress(NoSuchOrder):
-        sold = store().orders.get(attempt.key, read="linearizable")
-        if sold.state == "cancelled":
-            raise LookupError(f"{attempt.key} was cancelled in the store: cancel the order in Oscar too")
-        return sold
+        # Oscar has committed the order, so it waits for missing units instead of being cancelled.
+        sold = store().holds.settle(attempt.key, lost=lost, keep=True)
+    except NoSuchHold:
+        return _place_again(attempt, order, lost)
+    if sold is None:
+        raise LookupError(f"{attempt.key} was cancelled or released in the store: cancel the order in Oscar too")
+    return sold
+
+
+def _place_again(attempt: Attempt, order: Any, lost: bool | None) -> types.Order:
     options: params.OrderOptions = {"reference": attempt.order_number, "customer": _customer(order.user)}
 
     def place(wanted: list[params.NewLine]) -> types.Order:

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping
 from functools import cache
 from typing import TYPE_CHECKING, Any, get_args, get_origin, get_type_hints
 
-NOT_FETCHED = "sellable was not fetched: use stock.get, items.changes, or a list with stock=True"
+NOT_FETCHED = "sellable was not fetched: pass stock=True to items.get or a list, or use stock.get"
 
 
 class Document(dict[str, Any]):

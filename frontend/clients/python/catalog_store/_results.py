@@ -37,6 +37,11 @@ def item_of(members: Mapping[str, Any]) -> Item:
     return Item({**item, "in_stock": not item["tracked"] or item["quantity"] > 0})
 
 
+def no_such_item(item: int | str) -> Refused:
+    detail = f"there is no item {item!r}: check its number or SKU"
+    return Refused.of({"type": "/problems/no-such-item", "title": "No such item", "status": 404, "detail": detail})
+
+
 def sellable_units(item: Mapping[str, Any], *, unlimited: int) -> int:
     """Returns how many units a new customer could buy, or `unlimited` if the item never runs out.
 

@@ -67,6 +67,7 @@ class ImportRow(TypedDict, total=False):
     tracked: bool | None
     on_sale: bool | None
     requires_shipping: bool | None
+    fee: bool | None
     opens_at: date | str | None
     parts: Sequence[NewPart] | None
 
@@ -92,6 +93,7 @@ class ItemChange(TypedDict, total=False):
     tracked: bool | None
     on_sale: bool | None
     requires_shipping: bool | None
+    fee: bool | None
     opens_at: date | str | None
     parts: Sequence[NewPart] | None
 
@@ -133,6 +135,7 @@ class ItemValues(TypedDict, total=False):
     tracked: bool | None
     on_sale: bool | None
     requires_shipping: bool | None
+    fee: bool | None
     opens_at: date | str | None
     parts: Sequence[NewPart] | None
 
@@ -161,7 +164,7 @@ class LocationChange(TypedDict, total=False):
 class NewItem(TypedDict, total=False):
     item_number: int | None
     title: Required[str]
-    topic: Required[str]
+    topic: str
     cost: Required[int]
     quantity: int
     per_customer: int | None
@@ -176,6 +179,7 @@ class NewItem(TypedDict, total=False):
     tracked: bool | None
     on_sale: bool | None
     requires_shipping: bool | None
+    fee: bool | None
     opens_at: date | str | None
     parts: Sequence[NewPart] | None
 

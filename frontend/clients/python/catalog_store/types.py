@@ -21,6 +21,7 @@ class BasketLine(Document):
     returned_total: int | None
     refunded: int | None
     parts: list[BasketPart] | None
+    fee: bool | None
 
 
 class BasketPart(Document):
@@ -89,6 +90,7 @@ class Hold(Document):
     basket: list[BasketLine] | None
     discount: int | None
     by: str | None
+    waiting_for: list[UnitsToShip] | None
 
 
 class HoldSummary(Document):
@@ -148,6 +150,8 @@ class Item(Document):
     warnings: list[StockWarning] | None
     parts: list[KitPart] | None
     unsold: int | None
+    fee: bool | None
+    preorder: int | None
     in_stock: bool
 
 
@@ -197,6 +201,7 @@ class JournalEntry(Document):
     order_reference: str | None
     revision: int | None
     channel: str | None
+    sold_at: str | None
     amount: int | None
 
 
@@ -283,6 +288,7 @@ class Order(Document):
     basket: list[BasketLine] | None
     discount: int | None
     returned_total: int | None
+    return_amount: int | None
     refunded: int | None
     waiting_for: list[UnitsToShip] | None
     without_shipping: list[UnitsOfItem] | None
@@ -302,6 +308,7 @@ class OrderEntry(Document):
     order_reference: str | None
     revision: int | None
     channel: str | None
+    sold_at: str | None
     amount: int | None
 
 
@@ -409,6 +416,7 @@ class ReportedOrder(Document):
     unmatched: bool
     locations: list[str] | None
     sold_at: str | None
+    counts_at: str | None
     discount: int | None
     kept: list[ReportedLine] | None
 
@@ -437,6 +445,10 @@ class SalesCorrections(Document):
 
 
 class SalesDiscounts(Document):
+    amount: int
+
+
+class SalesLate(Document):
     amount: int
 
 
@@ -472,6 +484,7 @@ class SalesRow(Document):
     corrected: SalesCorrections | None
     discounted: SalesDiscounts | None
     unmatched: SalesUnmatched | None
+    late: SalesLate | None
 
 
 class SalesSum(Document):
@@ -487,6 +500,7 @@ class SalesTotals(Document):
     corrected: SalesCorrections | None
     discounted: SalesDiscounts | None
     unmatched: SalesUnmatched | None
+    late: SalesLate | None
 
 
 class SalesUnmatched(Document):
@@ -555,6 +569,7 @@ class Stock(Document):
     promised: int | None
     sellable: int | None
     unsold: int | None
+    preorder: int | None
 
 
 class StockReport(Document):

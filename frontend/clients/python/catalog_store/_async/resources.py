@@ -1,7 +1,7 @@
 """The methods for the `/v1` routes, grouped by resource.
 
-An `item` argument is an item number or a SKU. An `id` argument is the id of an order or hold, or the idempotency key
-that created it.
+An `item` argument is an item number, or a SKU with or without `sku:`. An `id` argument is the id of an order or hold,
+or the idempotency key that created it.
 
 The store refuses a request that could mean two things, and each method says which argument answers that. A refusal is
 remembered under its key, so send the answer with a new `key`. If your program cannot know the answer, ask a person.
@@ -11,15 +11,15 @@ key stays unused. `lost=True` lets such a write pass. Pass it only to enter agai
 """
 
 from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
-from contextlib import aclosing
-from typing import Literal
+from contextlib import aclosing, suppress
+from typing import Any, Literal
 
 from typing_extensions import TypedDict, Unpack
 
 from .. import params, types
-from .._errors import StoreError
-from .._refusals import NoSuchHold
-from .._results import Changes, Page, batch_outcome, changes_of, item_of, placed
+from .._errors import Refused, StoreError
+from .._refusals import AlreadyBought, Cancelled, NoSuchHold, NoSuchOrder
+from .._results import Changes, Page, batch_outcome, changes_of, item_of, no_such_item, placed
 from .._wire import (
     Key,
     channel_order_path,
@@ -33,6 +33,9 @@ from .._wire import (
     sku_groups,
 )
 from .transport import Transport
+
+# The refusals with which the store says that a hold has ended, and that this customer cannot have its units now.
+UNITS_GONE = "cannot-fill customer-needed limit-reached no-such-item not-open not-served out-of-stock".split()
 
 
 class Recency(TypedDict, total=False):
@@ -48,10 +51,30 @@ class Resource:
     def __init__(self, transport: Transport) -> None:
         self._http = transport
 
+    async def _item_path(self, item: int | str) -> str:
+        return item_path(await self._http.without_prefix(item))
+
 
 class Items(Resource):
-    async def get(self, item: int | str, **recency: Unpack[Recency]) -> types.Item:
-        return item_of(await self._http.read(item_path(item), recency))
+    async def get(self, item: int | str, *, stock: bool | None = None, **recency: Unpack[Recency]) -> types.Item:
+        """Returns an item, even if it is not on sale.
+
+        `stock=True` adds the same figures as in a list. For an item that is not on sale, it needs the right `read`.
+        """
+        item = await self._http.without_prefix(item)
+        path = item_path(item)
+        if not stock:
+            return item_of(await self._http.read(path, recency))
+        # Only lists have an item together with its stock.
+        filters: Any = {**recency, "stock": True, "sku" if isinstance(item, str) else "numbers": [item]}
+        found = (await self.page(**filters)).data
+        if not found:
+            # Raises `NoSuchItem`, also for a token that may not list the items that are off sale.
+            await self._http.read(path, recency)
+            found = (await self.page(**filters, on_sale="any")).data
+        if not found:
+            raise no_such_item(item)
+        return found[0]
 
     async def by_sku(self, skus: Iterable[str], **filters: Unpack[params.ItemFilter]) -> dict[str, types.Item]:
         """Looks up items by SKU, with one request per 200 SKUs.
@@ -96,10 +119,11 @@ class Items(Resource):
         - `CountNeeded`: turn tracking on with `stock.count(..., tracked=True)` instead.
         - `PriceNeeded`: the item has never had a price, so pass `cost` with `on_sale`. 0 is a price.
         """
-        return item_of(await self._http.write("PATCH", item_path(item), checked(change), key))
+        return item_of(await self._http.write("PATCH", await self._item_path(item), checked(change), key))
 
     async def withdraw(self, item: int | str, *, key: Key | None = None, end_holds: bool | None = None) -> None:
-        await self._http.write("DELETE", item_path(item) + query_string({"end_holds": end_holds}), None, key)
+        path = await self._item_path(item) + query_string({"end_holds": end_holds})
+        await self._http.write("DELETE", path, None, key)
 
     async def batch(
         self, items: Sequence[params.ImportRow], *, key: Key | None = None, **options: Unpack[params.ImportOptions]
@@ -125,16 +149,16 @@ class Items(Resource):
                 yield types.WatchChange(event)
 
     async def waiting_list(self, item: int | str) -> types.WaitingList:
-        return types.WaitingList(await self._http.read(f"{item_path(item)}/waiting-list", {}))
+        return types.WaitingList(await self._http.read(f"{await self._item_path(item)}/waiting-list", {}))
 
     async def open(self, item: int | str) -> types.WaitingList:
         """Opens the item's limited sale now, so that its waiting list starts being served."""
-        return types.WaitingList(await self._http.write("POST", f"{item_path(item)}/open"))
+        return types.WaitingList(await self._http.write("POST", f"{await self._item_path(item)}/open"))
 
 
 class Stock(Resource):
     async def get(self, item: int | str, **recency: Unpack[Recency]) -> types.Stock:
-        return types.Stock(await self._http.read(f"{item_path(item)}/stock", recency))
+        return types.Stock(await self._http.read(f"{await self._item_path(item)}/stock", recency))
 
     async def count(
         self, item: int | str, *, key: Key | None = None, **count: Unpack[params.StockCount]
@@ -146,7 +170,8 @@ class Stock(Resource):
         - `CountUnclear`: pass `on_shelf` if the figure includes sold, unshipped units, else `without_committed=True`.
         - `WithdrawnCommitted`: leave out the withdrawn item's sold units, and pass `without_withdrawn=True`.
         """
-        return types.Stock(await self._http.write("PUT", f"{item_path(item)}/stock", members(count), key))
+        path = f"{await self._item_path(item)}/stock"
+        return types.Stock(await self._http.write("PUT", path, members(count), key))
 
     async def batch(
         self, counts: Sequence[params.StockRow], *, key: Key | None = None, **options: Unpack[params.StockOptions]
@@ -341,6 +366,35 @@ class Holds(Resource):
         path = f"/holds/{segment(id)}/order" + query_string({"ahead": ahead, "lost": lost})
         body = members(shelves, shipped=shipped or None)
         return placed(await self._http.write("POST", path, body or None, id=id))
+
+    async def settle(self, id: Key, *, lost: bool | None = None, keep: bool | None = None) -> types.Order | None:
+        """Turns a paid hold into its order, or returns None if the id is cancelled for good. Safe to repeat.
+
+        If the hold was released, or has ended and its units are gone, this call cancels it, so that no delayed request
+        can buy it. With `keep` or `lost`, missing units raise their refusal instead, and the hold can be bought later.
+
+        An error settles nothing: neither ship nor refund, and call again. That includes `NoSuchHold`, because an
+        unknown hold may have been bought before a restore, and `NotOnSale`, because the sale may only be paused.
+        """
+        try:
+            return await self.buy(id, lost=lost)
+        except Refused as refusal:
+            if isinstance(refusal, Cancelled) or refusal.cancelled:
+                return None
+            if isinstance(refusal, NoSuchHold) and not refusal.released:
+                with suppress(NoSuchOrder):
+                    return await self._standing_order(id)  # It was placed without a hold, under the same key.
+            if not (refusal.released or (refusal.code in UNITS_GONE and not keep and not lost)):
+                raise
+        try:
+            await Orders(self._http).cancel(id, unless_bought=True)
+        except AlreadyBought:
+            return await self._standing_order(id)
+        return None
+
+    async def _standing_order(self, id: Key) -> types.Order | None:
+        order = await Orders(self._http).get(id, read="linearizable")
+        return None if order.state == "cancelled" else order
 
     async def extend(self, id: Key, *, seconds: int, key: Key | None = None) -> types.Hold:
         return types.Hold(await self._http.write("PATCH", f"/holds/{segment(id)}", {"seconds": seconds}, key))

@@ -5,7 +5,7 @@ import json
 import time
 import uuid
 from collections.abc import Callable, Generator, Mapping
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import dataclass
 from functools import partial
 from typing import Any
@@ -15,7 +15,7 @@ import httpx
 from .._errors import Refused
 from .._hedging import Attempt
 from .._races import Race
-from .._refusals import NoSuchItem
+from .._refusals import NoSuchItem, NotPermitted, TokenNeeded
 from .._results import Entry, Page
 from .._retries import Attempts, FrontEnds, Timeouts
 from .._wire import (
@@ -127,6 +127,17 @@ class Transport:
             chunks.append(chunk)
         return b"".join(chunks)
 
+    def without_prefix(self, item: int | str) -> int | str:
+        """Turns `sku:X` into the SKU `X`, but only if the store says that no item has the SKU `sku:X` itself."""
+        if not (isinstance(item, str) and item.startswith("sku:")):
+            return item
+        try:
+            with suppress(NotPermitted, TokenNeeded):
+                self.read(item_path(item), {"read": "linearizable"})
+        except NoSuchItem:
+            return item.removeprefix("sku:")
+        return item
+
     def _resolved(self, query: Mapping[str, Any]) -> Json:
         """Replaces a SKU in the filter `item` with the item's number, because the server accepts only numbers.
 
@@ -134,8 +145,9 @@ class Transport:
         """
         filters = filters_of(query)
         if isinstance(sku := filters.get("item"), str):
+            path = item_path(self.without_prefix(sku))
             try:
-                filters["item"] = (self.read(item_path(sku), {"read": "linearizable"}))["item_number"]
+                filters["item"] = (self.read(path, {"read": "linearizable"}))["item_number"]
             except NoSuchItem:
                 if not sku.isdecimal():
                     raise
