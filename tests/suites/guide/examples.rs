@@ -28,7 +28,8 @@ async fn mismatches(name: &str) -> Vec<String> {
 
 async fn run_pages_in(folder: &str) {
     let mut pages = pages_in(folder);
-    pages.retain(|name| name != import::NAME && !Page::parse(name, &read(name)).expect(name).examples.is_empty());
+    pages.retain(|name| !import::NAMES.contains(&name.as_str()));
+    pages.retain(|name| !Page::parse(name, &read(name)).expect(name).examples.is_empty());
     assert!(!pages.is_empty(), "no examples were found in {folder}");
     if !has_curl() {
         return;
