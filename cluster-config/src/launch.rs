@@ -43,8 +43,9 @@ const POLL: Duration = Duration::from_millis(5);
 const LOCK_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long to retry starting a program whose file is still open for writing.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long a process may take to exit after SIGKILL. It takes longer only if it is stuck in uninterruptible I/O.
-const KILL_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a process may take to exit after SIGKILL. It is slow if it is stuck in uninterruptible I/O, or if its
+/// low-priority threads get no processor and [`Process::hurry`] lacks the privilege to help.
+const KILL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A cluster whose servers run as processes that share one run folder.
 #[derive(Debug, Clone)]
@@ -221,6 +222,7 @@ impl Cluster {
         self.unsupervise(node)?;
         let process = self.running(node)?;
         process.signal(Signal::KILL).with_context(|| format!("cannot kill {node}"))?;
+        process.hurry();
         let pid = process.pid();
         let has_ended = ends_within(process, KILL_TIMEOUT);
         ensure!(has_ended, "{node} (pid {pid}) was killed but has not ended: check for a hung disk, and try again");

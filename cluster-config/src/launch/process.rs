@@ -2,7 +2,7 @@
 
 use std::{ffi::OsString, fmt, os::unix::ffi::OsStrExt};
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, getpriority_process, kill_process, setpriority_process};
 
 /// A process on this machine, identified by its pid and start time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,6 +75,19 @@ impl Process {
             Err(error) => Err(error.into()),
         }
     }
+
+    /// Gives all threads of the process the caller's priority, if the caller may raise priorities.
+    ///
+    /// The last thread to exit frees the process's memory, ports and locks. On a busy machine that is a low-priority
+    /// thread, which can wait many seconds for a processor.
+    pub fn hurry(self) {
+        let Ok(priority) = getpriority_process(None) else { return };
+        let process = procfs::process::Process::new(self.pid()).ok().filter(|_| self.is_alive());
+        let threads = process.and_then(|process| process.tasks().ok()).into_iter().flatten().flatten();
+        for thread in threads.filter_map(|thread| Pid::from_raw(thread.tid)) {
+            let _ = setpriority_process(Some(thread), priority);
+        }
+    }
 }
 
 impl fmt::Display for Process {
@@ -97,6 +110,21 @@ fn state_of_process(main_thread: char, threads: i64) -> char {
 
 #[cfg(test)]
 mod tests {
+    use rustix::process::{Pid, geteuid, getpriority_process, setpriority_process};
+
+    #[test]
+    fn root_raises_the_priority_of_a_process_and_others_leave_it() {
+        let mut child = std::process::Command::new("sleep").arg("60").spawn().unwrap();
+        let pid = Some(Pid::from_child(&child));
+        setpriority_process(pid, 19).unwrap();
+        let may_raise = geteuid().is_root() && setpriority_process(pid, 18).is_ok();
+        super::Process::of(child.id()).unwrap().hurry();
+        let priority = getpriority_process(pid).unwrap();
+        child.kill().unwrap();
+        child.wait().unwrap();
+        assert!(priority == getpriority_process(None).unwrap() || (!may_raise && priority == 19), "{priority}");
+    }
+
     #[test]
     fn a_process_runs_until_its_last_thread_has_ended() {
         assert_eq!([2, 1].map(|threads| super::state_of_process('Z', threads)), ['R', 'Z']);
