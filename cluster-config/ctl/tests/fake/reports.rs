@@ -87,6 +87,19 @@ fn days_are_local_unless_a_zone_is_given() {
 }
 
 #[test]
+fn old_names_of_zones_work_on_a_system_that_lacks_them() {
+    let store = with_orders();
+    let zones = tempfile::tempdir().expect("a folder");
+    // The start of a zone file, so that the folder counts as a database.
+    std::fs::write(zones.path().join("UTC"), "TZif").expect("a file");
+    for zone in ["Asia/Calcutta", "Europe/Kiev", "Asia/Saigon", "America/Buenos_Aires"] {
+        let arguments = ["--address", &store.address, "sales", "--zone", zone];
+        let output = program().env("TZDIR", zones.path()).args(arguments).output();
+        Run::of(&output.expect("the program runs")).expect(0).prints(&format!("time zone {zone}"));
+    }
+}
+
+#[test]
 fn long_lists_are_read_in_pages() {
     let store = FakeStore::open(1000);
     store.state().add(1001, "Last", "t");
