@@ -13,6 +13,7 @@
 //! - A report is never refused because of missing stock, a purchase limit or a waiting list.
 
 mod booking;
+mod dates;
 mod entries;
 mod figures;
 mod kept;
@@ -97,6 +98,7 @@ pub(crate) fn report(context: &mut Context<'_>, report: &ChannelReport) -> Resul
     count_for_limits(context, version, &before, &now)?;
     plan.apply(context, id, &mut now, entries, true);
     money::book_discounts(context, &before, &mut now);
+    dates::date_first_sale(context, &before, &mut now);
     if !is_level_nine {
         let warnings = warnings::of_version(context, version, &before, &mut now)?;
         context.warn(id, &mut now, warnings);

@@ -21,6 +21,8 @@ mod figures;
 mod indexer;
 mod journal;
 mod journal_plan;
+mod late_sales;
+mod late_shipments;
 mod later_changes;
 mod marks;
 mod names;

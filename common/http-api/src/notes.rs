@@ -65,8 +65,10 @@ pub(crate) fn as_replayed(mut problem: Problem) -> Problem {
 
 /// The warnings for a write that changed stock, one for each assumption that the replica noted.
 pub(crate) fn warnings(decided: &Decided) -> Vec<json::StockWarning> {
-    let Some(notes) = notes_of(decided) else { return Vec::new() };
+    notes_of(decided).map(warnings_in).unwrap_or_default()
+}
 
+pub(crate) fn warnings_in(notes: &Notes) -> Vec<json::StockWarning> {
     let arrived = notes.presumed_arrived.iter().map(|units @ Line { item_number, quantity }| {
         let detail = format!(
             "item {item_number}: {quantity} count as promised units that have arrived, which were on sale already; \
@@ -97,7 +99,16 @@ pub(crate) fn warnings(decided: &Decided) -> Vec<json::StockWarning> {
     });
     let missing = notes.presumed_missing.iter().map(loss_unclear);
     let unfollowed = notes.unfollowed.iter().map(count_needed);
-    arrived.chain(shipped).chain(withdrawn).chain(priced).chain(missing).chain(unfollowed).collect()
+    let assumptions = arrived.chain(shipped).chain(withdrawn).chain(priced).chain(missing).chain(unfollowed);
+    assumptions.chain(notes.not_restocked.iter().map(not_restocked)).collect()
+}
+
+fn not_restocked(units @ Line { item_number, quantity }: &Line) -> json::StockWarning {
+    let detail = format!(
+        "item {item_number} has been withdrawn or has become a kit, so the {quantity} that came back went into no \
+         stock; to sell them, add them to the stock of another item"
+    );
+    warning_about(units, "not-restocked", detail)
 }
 
 fn loss_unclear(units @ Line { item_number, quantity }: &Line) -> json::StockWarning {

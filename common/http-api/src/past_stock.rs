@@ -54,7 +54,9 @@ impl PastStockRequest {
             on_shelf: shelf.on_shelf,
             committed: shelf.committed,
             unit_cost: shelf.unit_cost,
-            incomplete: estimated.or(shelf.untracked.then_some(Incompleteness::Untracked)),
+            incomplete: estimated
+                .or(shelf.untracked.then_some(Incompleteness::Untracked))
+                .or(shelf.is_negative.then_some(Incompleteness::Negative)),
         };
         StockReport {
             day: self.day.to_string(),

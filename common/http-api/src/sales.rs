@@ -10,7 +10,7 @@ use money::Currency;
 
 use crate::{
     channels::channel_filter,
-    json::{SalesDiscounts, SalesGrouping, SalesReport, SalesRow, SalesTotals, SalesUnmatched},
+    json::{SalesDiscounts, SalesGrouping, SalesLate, SalesReport, SalesRow, SalesTotals, SalesUnmatched},
     page::{digits, parse_limit},
     problem::{Problem, bad_request},
     time::{Period, end_of, parse_calendar_period, rfc3339, start_of, to_millis},
@@ -87,10 +87,12 @@ impl SalesRequest {
             SalesTotals { discounted, ..SalesTotals::new(totals, refunded, corrected) }
         };
         let unmatched = |amount| (!sales.unmatched.is_empty()).then_some(SalesUnmatched { amount });
+        let late = |amount| (!sales.late.is_empty()).then_some(SalesLate { amount });
         let period_row = |(at, (day, totals)): (usize, (&Date, &Totals))| SalesRow {
             day: (self.by == SalesGrouping::Day).then(|| day.to_string()),
             month: (self.by == SalesGrouping::Month).then(|| day.strftime("%Y-%m").to_string()),
             unmatched: unmatched(nth(&sales.unmatched, at)),
+            late: late(nth(&sales.late, at)),
             ..row(sums(*totals, nth(&sales.refunded, at), nth(&sales.corrected, at), nth(&sales.discounted, at)))
         };
         let item_row = |item: &ItemSales| SalesRow {
@@ -115,6 +117,7 @@ impl SalesRequest {
             rows,
             total: SalesTotals {
                 unmatched: unmatched(sales.unmatched.iter().sum()),
+                late: late(sales.late.iter().sum()),
                 ..sums(total, sales.refunded.iter().sum(), sales.corrected.iter().sum(), sales.discounted.iter().sum())
             },
             more,

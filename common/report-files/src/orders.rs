@@ -13,7 +13,7 @@ use crate::Prices;
 
 pub const HEADER: &str = "order,time,state,customer,note,item_number,sku,title,quantity,unit_price,amount,currency,\
     returned,options,to_ship,reference,list_price,day,channel,line,kit,returned_total,refunded,waiting_for,taken_back,\
-    taken_back_amount,warnings,kit_title,kit_quantity,discount,taken_back_total";
+    taken_back_amount,warnings,kit_title,kit_quantity,discount,taken_back_total,sold_at";
 
 /// The day in `zone` of a record's `time`.
 pub fn day_of(time: &str, zone: &TimeZone) -> Option<String> {
@@ -74,6 +74,7 @@ fn with_last_cells(row: CsvRow, order: &Order, at: usize, taken_back: Option<&Re
         .optional_number(kit.map(|kit| if is_first_of(kit) { kit.quantity } else { 0 }))
         .number(prices.decimal(once(order.discount).unwrap_or(0)))
         .number(prices.decimal(taken_back.map_or(0, paid_back)))
+        .text(order.reported.as_ref().and_then(|reported| reported.counts_at.as_deref()))
 }
 
 /// Appends the CSV cells from `item_number` to `currency` for one order line.

@@ -6,14 +6,14 @@ use item_files::CsvRow;
 use crate::Prices;
 
 pub fn header(report: &SalesReport) -> CsvRow {
-    let (first, last) = match report.by {
-        SalesGrouping::Day => ("day", ""),
-        SalesGrouping::Month => ("month", ""),
-        SalesGrouping::Item => ("item_number,sku,title", ",options"),
+    let (first, options, late) = match report.by {
+        SalesGrouping::Day => ("day", "", ",late_amount"),
+        SalesGrouping::Month => ("month", "", ",late_amount"),
+        SalesGrouping::Item => ("item_number,sku,title", ",options", ""),
     };
     CsvRow::header(&format!(
-        "{first},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency{last},\
-         refunded_amount,corrected_amount,discounted_amount,unmatched_amount"
+        "{first},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency{options},\
+         refunded_amount,corrected_amount,discounted_amount,unmatched_amount{late}"
     ))
 }
 
@@ -31,11 +31,13 @@ pub fn rows(report: &SalesReport, prices: Prices, is_last: bool) -> impl Iterato
         let discounted = row.discounted.map_or(0, |discounts| discounts.amount);
         let cells = cells.text(prices.code());
         let cells = if row.item_number.is_some() { cells.options(&row.options.0) } else { cells };
-        cells
+        let cells = cells
             .number(prices.decimal(row.refunded.map_or(0, |refunds| refunds.amount)))
             .number(prices.decimal(row.corrected.map_or(0, |corrections| corrections.amount)))
             .number(prices.decimal(discounted))
-            .number(prices.decimal(row.unmatched.map_or(0, |lines| lines.amount)))
+            .number(prices.decimal(row.unmatched.map_or(0, |lines| lines.amount)));
+        let late = prices.decimal(row.late.map_or(0, |sales| sales.amount));
+        if row.item_number.is_some() { cells } else { cells.number(late) }
     });
     let unmatched = report.total.unmatched.filter(|_| is_last && report.by == SalesGrouping::Item);
     rows.chain(unmatched.map(|lines| unmatched_row(lines.amount, prices)))

@@ -17,6 +17,7 @@ pub fn reason(row: &ShelfRow) -> Option<&'static str> {
     row.incomplete.map(|reason| match reason {
         Incompleteness::BeforeLevel11 => "before-level-11",
         Incompleteness::Untracked => "untracked",
+        Incompleteness::Negative => "negative",
     })
 }
 

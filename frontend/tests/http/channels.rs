@@ -99,8 +99,8 @@ async fn another_currency_is_summed_apart() {
     play(r#"
         POST /v1/orders {"lines": [{"sku": "B", "quantity": 1}]} => 201
         PUT /v1/channels/etsy/orders/1 {"version": 1, "currency": "usd", "sold_at": "2020-01-01T00:00:00Z", "lines": [{"sku": "B", "quantity": 1, "unit_cost": 70}]} => 200 {"currency": "USD", "reported": {"sold_at": "2020-01-01T00:00:00.000Z"}}
-        GET /v1/sales => 200 {"total": {"net": {"amount": 50}}, "other_currencies": ["USD"]}
-        GET /v1/sales?currency=USD => 200 {"total": {"net": {"amount": 70}}}
+        GET /v1/sales?from=2020-01-01&by=month => 200 {"total": {"net": {"amount": 50}}, "other_currencies": ["USD"]}
+        GET /v1/sales?period=2020&currency=USD => 200 {"total": {"net": {"amount": 70}}}
         GET /v1/shop => 200 {"currency": "EUR"}
         PUT /v1/channels/etsy/orders/1 {"version": 2, "currency": "GBP", "lines": [{"sku": "B", "quantity": 1, "unit_cost": 70}]} => 409 {"type": "/problems/version-conflict"}
     "#)

@@ -13,6 +13,7 @@ mod fields;
 mod form;
 mod integration;
 mod journal;
+mod late_sales;
 mod lists;
 mod openapi;
 mod openapi_responses;

@@ -148,4 +148,10 @@ features! {
     ClosedAfterRestore: Twelve,
     /// An order or a hold belongs to the token that made it.
     Owners: Twelve,
+    /// A hold from a waiting list can be replaced by one that has other items too.
+    GrowingClaims: Twelve,
+    /// The first sale of a channel order is dated with its `sold_at`.
+    DatedSales: Twelve,
+    /// The response to a return has its amount. It and that to a cancellation name units that no stock can take.
+    ReturnNotes: Twelve,
 }

@@ -44,6 +44,8 @@ pub(super) struct Restocking<'a> {
     pub sources: Vec<Source>,
     /// The shipped units that have been put back on a shelf.
     pub restocked: Units,
+    /// The units that were to be restocked, but whose item has been withdrawn, or has become a kit.
+    pub not_restocked: Units,
     /// See [`OrderExtras::undeducted`].
     pub undeducted: Vec<Line>,
     /// The items that the sale took from no shelf, but whose shelves have been counted without its units since.
@@ -54,7 +56,8 @@ impl<'a> Restocking<'a> {
     pub fn new(order: &Order, extras: &'a OrderExtras, terms: &'a Terms<'a>) -> Self {
         let sources = extras.sources_of(order);
         let undeducted = extras.undeducted.clone();
-        Self { order: order.id, extras, terms, sources, restocked: Units::default(), undeducted, recounted: Vec::new() }
+        let [restocked, not_restocked] = Default::default();
+        Self { order: order.id, extras, terms, sources, restocked, not_restocked, undeducted, recounted: Vec::new() }
     }
 
     /// Notes whether goods that were sold at `sold`, while their item was untracked, have been counted out since.
@@ -102,6 +105,11 @@ impl<'a> Restocking<'a> {
                 let origin = or_main_if_gone(&context.selling.shop, &source.location).clone();
                 self.receive(context, &mut line, self.terms.location.unwrap_or(&origin), units);
             }
+        }
+        let of_shipped = if self.terms.restock_shipped { quantity - left } else { 0 };
+        let to_restock = of_shipped + if self.terms.restock_committed { left } else { 0 };
+        if to_restock > 0 && (context.view.item(item_number).is_none() || context.view.is_kit(item_number)) {
+            self.not_restocked.add(Line { item_number, quantity: to_restock });
         }
         for &at in &positions {
             let source = &mut self.sources[at];

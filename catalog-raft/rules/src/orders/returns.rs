@@ -224,7 +224,7 @@ fn give_back(
     for (units, rows) in lines.iter().zip(rows_by_item) {
         share_changes(&restocking.take_back(context, *units), rows);
     }
-    let Restocking { sources, restocked, undeducted, .. } = restocking;
+    let Restocking { sources, restocked, not_restocked, undeducted, .. } = restocking;
     if lines.is_empty() && level.has(Feature::CancellationDetails) {
         // No units are left to take back. Add lines with quantity 0, because readers look the journal entry up by the
         // order's items.
@@ -260,5 +260,14 @@ fn give_back(
         }
         context.put_extras(order.version, extras, &now);
     }
-    Ok(Outcome::Returned(OrderExtras { presumed_back, ..now }.into_details(order, &context.selling.shop)))
+    let details = OrderExtras { presumed_back, ..now }.into_details(order.clone(), &context.selling.shop);
+    if level.has(Feature::ReturnNotes) {
+        let earlier = extras.clone().into_details(order, &context.selling.shop).returned_total();
+        let noted = &mut context.changes.noted;
+        // A cancellation has no idempotency key, so its retry could not be told the same amount.
+        noted.return_amount =
+            (terms.kind == EntryKind::Return).then(|| details.returned_total().saturating_sub(earlier));
+        noted.not_restocked = not_restocked.to_vec();
+    }
+    Ok(Outcome::Returned(details))
 }

@@ -84,7 +84,7 @@ impl Reports<'_> {
         for (_, row) in self.journal_rows(span).filter(|(_, row)| !row.discounts.is_empty()) {
             let id = row.entries.iter().find_map(|entry| entry.order);
             if let Some(order) = id.and_then(|id| self.get(Table::OrderIds, &id_key(id))) {
-                add(order, &self.extras(order), row.time_ms, &row.discounts);
+                add(order, &self.extras(order), row.counts_at_ms(), &row.discounts);
             }
         }
         sales

@@ -67,7 +67,7 @@ pub(super) fn bookings(
     let amount = u128::from(line.quantity) * u128::from(line.unit_cost)
         + u128::from(line.refunded + line.corrected.unsigned_abs());
     let totals = |units: u64| {
-        let sum = Sum { units: units.into(), amount };
+        let sum = Sum { units: if line.fee { 0 } else { units.into() }, amount };
         match kind == EntryKind::Order || line.corrected > 0 {
             true => Totals { sold: sum, ..Totals::default() },
             false => Totals { returned: sum, ..Totals::default() },

@@ -15,7 +15,7 @@ use super::{
     discounts::first_discounts,
     marks::NewMarks,
     order_plan::RETURNS,
-    periods::{NewSales, Sale},
+    periods::{NewLateSales, NewSales, Sale},
     postings::{ItemPosting, PROGRESS_KEY, Term, bucket_of, customer_key, reference_row},
     scan::Span,
 };
@@ -63,6 +63,7 @@ impl Reports<'_> {
         let mut progress = Progress { watermark: span.end.revision, ..self.progress };
         let mut postings = NewPostings::default();
         let mut sales = NewSales::default();
+        let mut late_sales = NewLateSales::default();
         let mut marks = NewMarks::default();
         let mut returned = BTreeSet::new();
         let mut customers = Vec::new();
@@ -90,6 +91,7 @@ impl Reports<'_> {
                 marks.add_journal_row(self, version, &row);
                 has_discounts |= !row.discounts.is_empty();
                 self.sales_in(&row).for_each(|sale| sales.add(sale));
+                self.late_sales_in(&row).for_each(|late| late_sales.add(&late.sale, late.reported));
                 returned.extend(self.returned_orders(&row));
                 reported.extend(self.reported_orders(&row));
             }
@@ -104,7 +106,7 @@ impl Reports<'_> {
                 sales.add_order(order.time_ms, version);
             }
             progress.orders += u64::from(!order.lines.is_empty());
-            for sale in self.sales_of(&order) {
+            for sale in self.sales_of(&order, extras) {
                 postings.add_item(ItemPosting { version, item: sale.item, kind: EntryKind::Order });
                 sales.add(Sale { channel: extras.and_then(channel_of).cloned(), ..sale });
             }
@@ -124,6 +126,7 @@ impl Reports<'_> {
 
         let discounts = self.index_discounts(&mut sales, span, has_discounts);
         let mut rows = sales.into_rows(self);
+        rows.extend(late_sales.into_rows(self));
         rows.extend(discounts);
         rows.extend(self.index_unmatched());
         rows.extend(postings.into_rows());

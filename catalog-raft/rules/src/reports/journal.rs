@@ -191,6 +191,9 @@ fn entries_of((version, (row, order)): Change) -> Vec<JournalEntry> {
                 entry.reference = row.reference.clone();
                 entry.shipment = row.shipment;
             }
+            if matches!(stored.kind, EntryKind::Order | EntryKind::Return | EntryKind::Cancel | EntryKind::Correction) {
+                entry.sold_at_ms = row.sold_at_ms;
+            }
             // These kinds of entry are side effects of the row's shipment, so they do not carry its id or reference.
             if matches!(stored.kind, EntryKind::Owed | EntryKind::ChannelOrder) {
                 entry.reference = None;

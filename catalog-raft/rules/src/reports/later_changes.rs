@@ -3,6 +3,9 @@
 //! A change counts by its own time, as in the sales reports, and not by its position in the log. So a clock that was
 //! wrong misplaces only the changes that it has dated. Past changes never change, so the sums can be kept between the
 //! pages of a report, and extended to each newer revision.
+//!
+//! The units of a sale that was made before that time and reported after it are left out of the sums, so that the past
+//! stock lacks them too.
 
 use catalog_model::{
     ItemNumber, Order, Revision, Version,
@@ -41,9 +44,19 @@ pub(super) struct ItemChanges {
     pub former_cost: Option<u64>,
     pub was_added: bool,
     pub was_untracked: bool,
+    /// The locations whose past stock is lower because of a sale that was reported later.
+    pub backdated: Vec<LocationCode>,
 }
 
 impl ItemChanges {
+    /// Takes the shipped units out of `change`, because they left before the time of the report.
+    fn backdate(&mut self, change: &mut ShelfChange) {
+        change.shelf_change = 0;
+        if !self.backdated.contains(&change.location) {
+            self.backdated.push(change.location.clone());
+        }
+    }
+
     fn add(&mut self, change: ShelfChange) {
         match self.shelves.iter_mut().find(|(code, ..)| *code == change.location) {
             Some((_, shelf, committed)) => {
@@ -79,8 +92,10 @@ impl LaterChanges {
         }
     }
 
-    fn add_row(&mut self, version: Version, row: JournalRow, has_shelves: bool) {
+    fn add_row(&mut self, reports: &Reports<'_>, version: Version, row: JournalRow) {
         self.first.get_or_insert(version);
+        let has_shelves = (1..=version.revision).contains(&reports.meta.shelves_since);
+        let sold_earlier = row.sold_at_ms.filter(|sold_at_ms| *sold_at_ms < self.time_ms);
         for item_number in row.were_untracked {
             self.items.entry(item_number).or_default().was_untracked = true;
         }
@@ -91,7 +106,14 @@ impl LaterChanges {
                 item.former_cost = item.former_cost.or(line.previous_unit_cost);
                 let is_estimated = !has_shelves && changes_stock(entry.kind);
                 let changes = if is_estimated { estimate_shelves(entry.kind, &line) } else { line.shelves };
-                changes.into_iter().for_each(|change| item.add(change));
+                for mut change in changes {
+                    if let Some(sold_at_ms) = sold_earlier.filter(|_| change.shelf_change < 0)
+                        && !reports.was_stated_since(line.item_number, &change.location, sold_at_ms, version)
+                    {
+                        item.backdate(&mut change);
+                    }
+                    item.add(change);
+                }
             }
         }
     }
@@ -115,7 +137,7 @@ impl Reports<'_> {
         let orders = orders.map(|(version, order, extras)| (version, order.map(|order| (order, extras))));
         for (version, row, order) in rest.join(self.journal_rows(rest), orders) {
             if let Some(row) = row.filter(|row| row.time_ms >= changes.time_ms) {
-                changes.add_row(version, row, (1..=version.revision).contains(&self.meta.shelves_since));
+                changes.add_row(self, version, row);
             }
             if let Some((order, extras)) = order.flatten().filter(|(order, _)| order.time_ms >= changes.time_ms) {
                 changes.add_order(&order, &extras.unwrap_or_default());

@@ -19,12 +19,15 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use super::{
     Reports,
     channels::{channel_of, reported_items},
-    periods::NewEntryTimes,
+    periods::NewTimes,
     postings::Term,
     scan::Span,
     seek::Seek,
 };
-use crate::rows::{JournalRow, OrderExtras, RowWrite, Source, Table, id_key};
+use crate::{
+    channels::money::unmatched_amount,
+    rows::{JournalRow, OrderExtras, RowWrite, Source, Table, id_key},
+};
 
 /// The key in [`Table::Postings`] that stores the [`Coverage`]. No index term has this prefix.
 const COVERAGE_KEY: [u8; 14] = [0, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
@@ -81,11 +84,11 @@ fn fulfilment_of(extras: &OrderExtras) -> Fulfilment {
     }
 }
 
-/// Collects the marks of one batch, and the times of its stored journal entries.
+/// Collects the marks of one batch, and the times of its stored journal entries and dated orders.
 #[derive(Default)]
 pub(super) struct NewMarks {
     marks: BTreeSet<(Term, Revision)>,
-    times: NewEntryTimes,
+    times: NewTimes,
 }
 
 impl NewMarks {
@@ -102,6 +105,11 @@ impl NewMarks {
         for source in extras.sources.iter().filter(|source| *source.location != *MAIN) {
             self.add(Mark::OrderAt(&source.location), version);
         }
+        if let Some(time_ms) = extras.report.as_ref().and_then(|report| report.order.counts_at_ms)
+            && unmatched_amount(extras) != 0
+        {
+            self.times.add_dated_order(time_ms, version);
+        }
         let is_unlisted =
             |source: &Source| source.committed > 0 && reported_items(extras).all(|item| item != source.item_number);
         if extras.report.is_some() && extras.sources.iter().any(is_unlisted) {
@@ -111,7 +119,7 @@ impl NewMarks {
 
     /// Adds the marks of a journal row, and those of the orders that its command may have changed.
     pub fn add_journal_row(&mut self, reports: &Reports<'_>, version: Version, row: &JournalRow) {
-        self.times.add(row.time_ms, version);
+        self.times.add_entry(row.time_ms, version);
         let locations = row.entries.iter().flat_map(|entry| &entry.lines).flat_map(|line| &line.locations);
         for (code, _) in locations.filter(|(code, _)| **code != *MAIN) {
             self.add(Mark::EntryAt(code), version);

@@ -123,7 +123,8 @@ fn past_shelves(view: &View, item_number: ItemNumber, now: &[ShelfChange], later
         *shelf = shelf.wrapping_sub(*shelf_change);
         *committed = committed.wrapping_sub(*committed_change);
     }
-    figures.retain(|_, (shelf, committed)| *shelf > 0 || *committed > 0);
+    let is_negative = |code: &LocationCode, shelf: i64| shelf < 0 && later.backdated.contains(code);
+    figures.retain(|code, (shelf, committed)| *shelf > 0 || *committed > 0 || is_negative(code, *shelf));
     let untracked = later.was_untracked || !view.is_tracked(item_number);
     if figures.is_empty() && (later.was_untracked || (untracked && !view.is_kit(item_number))) {
         figures.insert(main(), (0, 0));
@@ -131,6 +132,7 @@ fn past_shelves(view: &View, item_number: ItemNumber, now: &[ShelfChange], later
     let item = view.item(item_number);
     let profile = view.profiles.get(item_number);
     let shelf_of = |(code, (shelf, committed)): (&LocationCode, (i64, i64))| {
+        let is_negative = is_negative(code, shelf);
         // The store shows 0 for a shelf from which more has been shipped than it had recorded.
         let [on_shelf, committed] = [shelf, committed].map(|units| units.max(0).unsigned_abs());
         let mut shelf = PastShelf::new(item_number, code.clone(), on_shelf, committed);
@@ -139,6 +141,7 @@ fn past_shelves(view: &View, item_number: ItemNumber, now: &[ShelfChange], later
         shelf.sku = profile.and_then(|profile| profile.sku.clone());
         shelf.options = profile.map(|profile| profile.options.unpack()).unwrap_or_default();
         shelf.untracked = untracked;
+        shelf.is_negative = is_negative;
         shelf
     };
     figures.into_iter().map(shelf_of).collect()

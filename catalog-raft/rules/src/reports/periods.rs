@@ -36,7 +36,7 @@ pub(super) struct Book {
 }
 
 impl Book {
-    /// The series of [`Part::Entries`], which are not divided by currency, channel or column.
+    /// The series that are not divided by currency, channel or column, such as [`Part::Entries`].
     const JOURNAL: Self = Self { era: 0, channel: None, column: Column::Goods };
 
     pub fn new(era: Era, channel: Option<&str>, column: Column) -> Self {
@@ -53,6 +53,12 @@ enum Part {
     /// The rows that hold one [`Summary`] without totals for each period, with the versions of its first and last
     /// stored journal entry. The number is above those of all columns' parts.
     Entries = 128,
+    /// The rows that hold, for each period, the totals of its sales that were reported after its end. They are listed
+    /// like [`ItemTotals`], but by the quarter hour of the report.
+    Late = 129,
+    /// The rows that hold one [`Summary`] without totals for each period, with the first and last of the orders with an
+    /// unmatched amount that their channel has dated in it.
+    DatedOrders = 130,
 }
 
 /// The table and key of a row of sales totals. A period's number needs fewer than six bytes, so the currency era is
@@ -155,25 +161,47 @@ impl NewSales {
                 lists.entry(key(Part::Items, tier, book, quarter, bucket)).or_default().extend(&items);
             }
         }
-        let lists = lists.into_iter().map(|((table, key), mut items)| {
-            items.extend(reports.get::<ItemTotals>(table, &key).unwrap_or_default());
-            sum_by_item(&mut items);
-            RowWrite::put(table, &key, &items, 16 * (1 + items.len()))
-        });
-        summary_rows(reports, summaries).chain(lists).collect()
+        summary_rows(reports, summaries).chain(list_rows(reports, lists)).collect()
     }
 }
 
-/// The stored journal entries of one index batch, by quarter hour.
+/// The sales of one index batch that were reported after their quarter hour.
 #[derive(Default)]
-pub(super) struct NewEntryTimes(BTreeMap<Key, Summary>);
+pub(super) struct NewLateSales(BTreeMap<Key, ItemTotals>);
 
-impl NewEntryTimes {
-    pub fn add(&mut self, time_ms: u64, entry: Version) {
+impl NewLateSales {
+    pub fn add(&mut self, sale: &Sale, reported: u64) {
+        let sold = sale.time_ms / SALES_STEP_MS;
+        for channel in std::iter::once(None).chain(sale.channel.as_deref().map(Some)) {
+            let book = Book::new(sale.era, channel, Column::Goods);
+            for tier in (0..LENGTHS.len()).filter(|tier| sold / LENGTHS[*tier] < reported / LENGTHS[*tier]) {
+                self.0.entry(key(Part::Late, tier, book, sold, 0)).or_default().push((reported, sale.totals));
+            }
+        }
+    }
+
+    pub fn into_rows(self, reports: &Reports<'_>) -> Vec<RowWrite> {
+        list_rows(reports, self.0).collect()
+    }
+}
+
+/// The versions of one index batch, by the quarter hour in which they are looked up.
+#[derive(Default)]
+pub(super) struct NewTimes(BTreeMap<Key, Summary>);
+
+impl NewTimes {
+    pub fn add_entry(&mut self, time_ms: u64, entry: Version) {
+        self.add(Part::Entries, time_ms, entry);
+    }
+
+    pub fn add_dated_order(&mut self, time_ms: u64, order: Version) {
+        self.add(Part::DatedOrders, time_ms, order);
+    }
+
+    fn add(&mut self, part: Part, time_ms: u64, version: Version) {
         for tier in 0..LENGTHS.len() {
-            let summary =
-                self.0.entry(key(Part::Entries, tier, Book::JOURNAL, time_ms / SALES_STEP_MS, 0)).or_default();
-            *summary = summary.plus(Summary { totals: Totals::default(), orders: Some((entry, entry)) });
+            let summary = self.0.entry(key(part, tier, Book::JOURNAL, time_ms / SALES_STEP_MS, 0)).or_default();
+            *summary = summary.plus(Summary { totals: Totals::default(), orders: Some((version, version)) });
         }
     }
 
@@ -186,6 +214,15 @@ impl NewEntryTimes {
 fn summary_rows(reports: &Reports<'_>, summaries: BTreeMap<Key, Summary>) -> impl Iterator<Item = RowWrite> {
     summaries.into_iter().map(|((table, key), summary)| {
         RowWrite::put(table, &key, &summary.plus(reports.get(table, &key).unwrap_or_default()), 64)
+    })
+}
+
+/// The index rows that result from adding `lists` to the stored ones.
+fn list_rows(reports: &Reports<'_>, lists: BTreeMap<Key, ItemTotals>) -> impl Iterator<Item = RowWrite> {
+    lists.into_iter().map(|((table, key), mut items)| {
+        items.extend(reports.get::<ItemTotals>(table, &key).unwrap_or_default());
+        sum_by_item(&mut items);
+        RowWrite::put(table, &key, &items, 16 * (1 + items.len()))
     })
 }
 
@@ -212,6 +249,18 @@ impl Reports<'_> {
     /// revisions have [marks](super::marks).
     pub(super) fn entries_in_time(&self, quarters: Quarters) -> Span {
         self.periods(Part::Entries, Book::JOURNAL, quarters).fold(Summary::default(), Summary::plus).versions()
+    }
+
+    /// A range of versions that contains the indexed orders with an unmatched amount that count in `quarters` because
+    /// of their `sold_at`.
+    pub(super) fn dated_orders_in_time(&self, quarters: Quarters) -> Span {
+        self.periods(Part::DatedOrders, Book::JOURNAL, quarters).fold(Summary::default(), Summary::plus).versions()
+    }
+
+    /// Indexed sales of the time range `quarters`, each with the quarter hour of its report. They include all that were
+    /// reported after the range.
+    pub(super) fn late_totals(&self, book: Book, quarters: Quarters) -> impl Iterator<Item = (u64, Totals)> {
+        self.periods::<ItemTotals>(Part::Late, book, quarters).flatten()
     }
 
     /// The indexed sales in the time range `quarters`, by item. An item may appear several times.

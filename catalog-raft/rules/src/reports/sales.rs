@@ -65,7 +65,7 @@ impl Reports<'_> {
             let channel = entry.order.and_then(|order| self.channel_of_id(order));
             let bookings = entry.lines.iter().flat_map(|line| bookings(entry.kind, line));
             bookings.map(move |(column, item, totals)| Sale {
-                time_ms: row.time_ms,
+                time_ms: row.counts_at_ms(),
                 era,
                 column,
                 item,
@@ -98,14 +98,19 @@ impl Reports<'_> {
 
     /// The contributions of a ledger order to the sales totals. Returns that predate the journal have no time of their
     /// own, so they are included here. The caller must fill in the channel.
-    pub(super) fn sales_of(&self, order: &Order) -> impl Iterator<Item = Sale> {
-        let extras = (order.version.revision < self.meta.journal.since).then(|| self.extras(order.version));
-        let undated = extras.map(|extras| extras.undated_returns.unwrap_or(extras.returned)).unwrap_or_default();
+    pub(super) fn sales_of(&self, order: &Order, extras: Option<&OrderExtras>) -> impl Iterator<Item = Sale> {
+        let before_journal = extras.filter(|_| order.version.revision < self.meta.journal.since);
+        let undated = before_journal.map_or(&[][..], |old| old.undated_returns.as_ref().unwrap_or(&old.returned));
+        let basket = extras.and_then(OrderExtras::basket);
         let era = self.era_of(order.version);
-        order.lines.iter().map(move |line| {
+        order.lines.iter().enumerate().map(move |(at, line)| {
             let returned =
                 undated.iter().find(|back| back.item_number == line.item_number).map_or(0, |back| back.quantity);
-            let totals = Totals { sold: sum(line.quantity, line.unit_cost), returned: sum(returned, line.unit_cost) };
+            let mut sold = sum(line.quantity, line.unit_cost);
+            if basket.and_then(|basket| basket.line_of(at)).is_some_and(|line| line.fee) {
+                sold.units = 0;
+            }
+            let totals = Totals { sold, returned: sum(returned, line.unit_cost) };
             Sale {
                 time_ms: order.time_ms,
                 era,
@@ -123,16 +128,20 @@ impl Reports<'_> {
         let whole = bounds[0]..bounds[bounds.len() - 1];
         let mut tail = Vec::new();
         let channel = query.channel.as_deref();
-        let is_wanted = |version| channel.is_none() || channel_of(&self.extras(version)) == query.channel.as_ref();
-        for (version, order) in self.orders(self.tail()).filter(|(version, _)| is_wanted(*version)) {
-            tail.extend(self.sales_of(&order));
-            if query.whole_kits {
-                tail.extend(self.kit_sales_of(&order, &self.extras(version)));
+        let all_extras = self.values::<OrderExtras>(Table::OrderExtras, self.tail());
+        for (_, order, extras) in self.tail().join(self.orders(self.tail()), all_extras) {
+            let is_wanted = channel.is_none() || extras.as_ref().and_then(channel_of) == query.channel.as_ref();
+            let Some(order) = order.filter(|_| is_wanted) else { continue };
+            tail.extend(self.sales_of(&order, extras.as_ref()));
+            if let Some(extras) = extras.filter(|_| query.whole_kits) {
+                tail.extend(self.kit_sales_of(&order, &extras));
             }
         }
         let is_of_channel = |sale: &Sale| channel.is_none() || sale.channel == query.channel;
+        let mut late_tail = Vec::new();
         for (_, row) in self.journal_rows(self.tail()) {
             tail.extend(self.sales_in(&row).filter(is_of_channel));
+            late_tail.extend(self.late_sales_in(&row).filter(|late| is_of_channel(&late.sale)));
         }
         tail.extend(self.discounts_in(self.unindexed_discounts(self.revision + 1)).into_iter().filter(is_of_channel));
         tail.retain(|sale| whole.contains(&(sale.time_ms / SALES_STEP_MS)));
@@ -201,6 +210,7 @@ impl Reports<'_> {
                 others.extend(code(&era));
             }
         }
+        sales.late = self.late_amounts(query, &eras, &late_tail);
         sales.discounts_known = true;
         self.name_items(&mut sales.items, items);
         sales.currency = currency;

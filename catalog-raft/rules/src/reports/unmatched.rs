@@ -27,7 +27,7 @@ const SINCE_KEY: [u8; 14] = [0, 4, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
 
 /// The unmatched amount of one order.
 pub(super) struct Unmatched {
-    /// The index of the query's period in which the order was first reported.
+    /// The index of the query's period in which the order counts.
     pub period: usize,
     pub era: Era,
     pub amount: i128,
@@ -53,17 +53,21 @@ impl Reports<'_> {
             self.seek_term(Term::kind(EntryKind::ChannelOrder), older),
             self.seek_channel_term(ChannelTerm::UnmatchedAmount, all),
         ]);
-        let in_time = all.seek_range(self.orders_in_time(time.start / SALES_STEP_MS..time.end / SALES_STEP_MS));
-        let seeks = vec![self.or_unindexed(all, in_time), self.or_changed(all, &[EntryKind::ChannelOrder], indexed)];
+        let quarters = time.start / SALES_STEP_MS..time.end / SALES_STEP_MS;
+        let in_time = [self.orders_in_time(quarters.clone()), self.dated_orders_in_time(quarters)];
+        let in_time = all.seek_any(in_time.map(|range| all.seek_range(range)));
+        let seeks = Vec::from([in_time, indexed].map(|seek| self.or_changed(all, &[EntryKind::ChannelOrder], seek)));
         let mut found = Vec::new();
         for (version, order) in self.candidates(all, seeks, |span| self.orders(span)) {
-            if !is_channel_order_id(order.id) || !time.contains(&order.time_ms) {
+            if !is_channel_order_id(order.id) {
                 continue;
             }
             let extras = self.extras(version);
             let amount = unmatched_amount(&extras);
-            if amount != 0 && (query.channel.is_none() || channel_of(&extras) == query.channel.as_ref()) {
-                let period = bounds.partition_point(|bound| *bound <= order.time_ms) - 1;
+            let time_ms = extras.report.as_ref().and_then(|report| report.order.counts_at_ms).unwrap_or(order.time_ms);
+            let is_of_channel = query.channel.is_none() || channel_of(&extras) == query.channel.as_ref();
+            if amount != 0 && is_of_channel && time.contains(&time_ms) {
+                let period = bounds.partition_point(|bound| *bound <= time_ms) - 1;
                 found.push(Unmatched { period, era: extras.currency_era.unwrap_or_default(), amount });
             }
         }

@@ -42,6 +42,15 @@ record! {
         were_untracked: Vec<ItemNumber> = (tag 6, level 11),
         /// How the command changed the discount of its channel order.
         discounts: Vec<DiscountShare> = (tag 7, level 11),
+        /// When the channel made the sale, if the command reported its order's first sale. At most `time_ms`.
+        sold_at_ms: Option<u64> = (tag 8, level 12),
+    }
+}
+
+impl JournalRow {
+    /// The time at which sales reports count the row.
+    pub(crate) fn counts_at_ms(&self) -> u64 {
+        self.sold_at_ms.unwrap_or(self.time_ms)
     }
 }
 

@@ -118,6 +118,8 @@ record! {
         has_shipping_settings: bool = (tag 3, level 11),
         /// The order's discount before the first change that the journal records. `None` until such a change.
         first_discounts: Option<Vec<super::DiscountShare>> = (tag 4, level 11),
+        /// The version that made the order's first sale, if that sale has a date.
+        dated_version: Option<u64> = (tag 5, level 12),
     }
 }
 

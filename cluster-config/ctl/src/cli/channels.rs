@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use http_api::json::Time;
 
 use super::{
     ReportWord,
@@ -48,6 +49,9 @@ pub struct Report {
     /// lower version than the stored one is ignored
     #[arg(long, value_name = "VERSION", value_parser = count(), required_unless_present = "file")]
     pub order_version: Option<u64>,
+    /// When the channel made the sale, such as 2026-01-30T15:00:00+01:00. Sales reports count a new order then
+    #[arg(long, value_name = "TIME")]
+    pub sold_at: Option<Time>,
     /// A discount on the whole order, in minor units: 500 for 5.00
     #[arg(long, value_name = "AMOUNT", value_parser = amount, conflicts_with = "file")]
     pub discount: Option<u64>,
@@ -65,7 +69,7 @@ pub struct Report {
     pub location: Vec<String>,
     /// Read the order from a JSON file in the format of the HTTP API, which also supports titles, source ids and a
     /// currency. - reads standard input
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["lines", "order_version", "shipped", "cancelled", "customer", "location"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["lines", "order_version", "sold_at", "discount", "shipped", "cancelled", "customer", "location"])]
     pub file: Option<PathBuf>,
 }
 

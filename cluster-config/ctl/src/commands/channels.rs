@@ -45,6 +45,7 @@ fn of_arguments(args: &Report) -> Result<OrderReport, Failure> {
     Ok(OrderReport {
         version: args.order_version.unwrap_or_default().into(),
         lines: report_lines(&args.lines, args.shipped)?,
+        sold_at: args.sold_at,
         discount: args.discount.map(Into::into),
         cancelled: args.cancelled.then_some(true),
         customer: args.customer.clone(),

@@ -91,7 +91,7 @@ impl Listed<9> for JournalEntry {
         ("DETAILS", Align::Left),
     ];
     const CSV_HEADER: &'static str = "cursor,time,kind,item_number,sku,quantity,on_hand_change,unit_price,previous_unit_price,currency,order,by,reason,locations,reference,\
-        day,channel,committed_change,owed_change,promised_change,line,kit,kit_quantity,refunded,corrected,warning";
+        day,channel,committed_change,owed_change,promised_change,line,kit,kit_quantity,refunded,corrected,warning,sold_at";
 
     fn time_and_currency(&self) -> (&str, Option<&str>) {
         (&self.time, self.currency.as_deref())
@@ -118,6 +118,7 @@ impl Listed<9> for JournalEntry {
                 setting,
                 split.or_else(|| locations(line)),
                 self.channel.as_ref().map(|code| format!("channel {code}")),
+                self.sold_at.as_ref().map(|time| format!("sold at {time}")),
                 self.reference.clone(),
                 self.reason.clone(),
                 line.warning.as_ref().map(|warning| format!("{}: {}", warning.code, warning.detail)),
@@ -168,6 +169,7 @@ impl Listed<9> for JournalEntry {
                 .optional_number(line.refunded.map(|amount| prices.decimal(amount)))
                 .optional_number(line.corrected.map(|amount| prices.decimal(amount)))
                 .text(line.warning.as_ref().map(|warning| &*warning.code))
+                .text(self.sold_at.as_deref())
         };
         self.lines.iter().map(row).collect()
     }

@@ -101,6 +101,7 @@ pub async fn print(tools: &mut Tools, order: &Order) -> Result<(), Failure> {
         print_amount(tools, "returned total", order.returned_total, prices)?;
         print_amount(tools, "refunded", order.refunded, prices)?;
     }
+    print_amount(tools, "this return is worth", order.return_amount, prices)?;
     if let Some(fulfilment) = order.fulfilment {
         tools.out.line(format_args!("fulfilment: {fulfilment}"))?;
     }

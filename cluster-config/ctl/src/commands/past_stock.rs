@@ -1,7 +1,7 @@
 //! `stock`: prints the units on each shelf at the end of a day.
 
 use http_api::{
-    json::{ShelfRow, StockReport},
+    json::{Incompleteness, ShelfRow, StockReport},
     page::MAX_PAGE,
 };
 use item_files::CsvRow;
@@ -37,8 +37,14 @@ pub async fn past_stock(tools: &mut Tools, args: &PastStock) -> Result<(), Failu
     tools.out.flush()?;
     if report.incomplete {
         note("this report is incomplete: the store was below level 11 on that day, so the figures are estimates");
-    } else if report.rows.iter().any(|row| row.incomplete.is_some()) {
+        return Ok(());
+    }
+    let has = |reason| report.rows.iter().any(|row| row.incomplete == Some(reason));
+    if has(Incompleteness::Untracked) {
         note("the rows marked untracked are incomplete: the store may not have followed all units of those items");
+    }
+    if has(Incompleteness::Negative) {
+        note("the rows marked negative are incomplete: sales that were reported later took more than the shelf had");
     }
     Ok(())
 }

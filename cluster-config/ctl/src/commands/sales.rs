@@ -43,6 +43,11 @@ pub async fn sales(tools: &mut Tools, args: &Sales) -> Result<(), Failure> {
             }
             Format::Csv => sales::rows(report, prices, true).try_for_each(|row| tools.out.csv(row))?,
         }
+        if let Some(late) = report.total.late.filter(|_| !tools.out.is_json()) {
+            tools.out.flush()?;
+            let amount = prices.format_sum(late.amount);
+            note(format_args!("{amount} of the net sales was reported only after this period had ended"));
+        }
     }
     Ok(())
 }
@@ -120,8 +125,8 @@ fn table(report: &SalesReport, prices: Prices) -> String {
     let rows = report.rows.iter().map(|row| {
         let name = row.item_number.map(|number| number.to_string()).or_else(|| period_of(row).map(Into::into));
         let title = row.options.added_to(row.title.as_deref().unwrap_or_default());
-        let &SalesRow { sold, returned, net, refunded, corrected, discounted, unmatched, .. } = row;
-        let sums = SalesTotals { sold, returned, net, refunded, corrected, discounted, unmatched };
+        let &SalesRow { sold, returned, net, refunded, corrected, discounted, unmatched, late, .. } = row;
+        let sums = SalesTotals { sold, returned, net, refunded, corrected, discounted, unmatched, late };
         cells(&name.unwrap_or_default(), &sums, &title, prices)
     });
     let remark = if report.more { "(with the items that are not listed)" } else { "" };

@@ -97,6 +97,18 @@ fn the_amount_of_unmatched_lines_is_beside_the_total_in_each_format() {
     assert_eq!(columns(&store, &by_item, "item_number,net_amount,unmatched_amount"), [",0.00,70.00", "1,0.05,0.00"]);
 }
 
+#[test]
+fn a_late_sale_has_its_date_in_each_file() {
+    let store = shop();
+    store.state().time_ms = 40 * 86_400_000;
+    run(&store, "channel report fair 1 1x2@500 --shipped --sold-at 1970-01-01T15:00:00Z --order-version 1").expect(0);
+    run(&store, SALES).expect(0).says("€10.00 of the net sales was reported only after this period had ended");
+    assert_eq!(columns(&store, SALES, "net_amount,late_amount"), ["10.00,10.00"]);
+    for list in ["orders", "journal --kind order"] {
+        assert_eq!(columns(&store, list, "sold_at"), ["1970-01-01T15:00:00.000Z"], "{list}");
+    }
+}
+
 #[track_caller]
 fn assert_orders_add_up(store: &FakeStore, channel: &str) {
     let cents = |line: &str, name: &str| -> i64 {

@@ -119,6 +119,11 @@ pub struct ReportedOrder {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, nullable = false)]
     pub sold_at: Option<String>,
+    /// When sales reports count the order's first sale: the `sold_at` of that version, but no later than its report.
+    /// Absent if the sale counts when it was reported.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime, nullable = false)]
+    pub counts_at: Option<String>,
     /// The amount off the whole order, according to the channel's report.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
@@ -209,6 +214,7 @@ impl From<&v2::ChannelOrder> for ReportedOrder {
             unmatched: order.is_unmatched(),
             locations: order.locations.iter().map(ToString::to_string).collect(),
             sold_at: order.sold_at_ms.map(rfc3339),
+            counts_at: order.counts_at_ms.map(rfc3339),
             discount: order.discount,
             kept: order.kept.iter().map(Into::into).collect(),
         }

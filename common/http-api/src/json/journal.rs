@@ -75,6 +75,11 @@ pub struct JournalEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Channel)]
     pub channel: Option<String>,
+    /// In the first sale of a channel's order: when the channel made it, but no later than `time`. Sales reports count
+    /// the entry then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime, nullable = false)]
+    pub sold_at: Option<String>,
     /// In a `refund` entry: the amount that was paid back.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
@@ -115,6 +120,10 @@ pub struct JournalLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub requires_shipping: Option<bool>,
+    /// True if the order has this line as a fee, such as postage. Sales count its amount, but not its units.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub fee: Option<bool>,
     /// The change of the units that are sold but not yet shipped. Absent if the change is 0, and in entries written
     /// below feature level 9.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -191,6 +200,7 @@ impl From<&v2::JournalEntry> for JournalEntry {
             owed_change: (line.owed_change != 0).then_some(line.owed_change),
             promised_change: (line.promised_change != 0).then_some(line.promised_change),
             requires_shipping: line.requires_shipping,
+            fee: line.fee.then_some(true),
             locations: line
                 .locations
                 .iter()
@@ -218,6 +228,7 @@ impl From<&v2::JournalEntry> for JournalEntry {
             revision: Some(entry.cursor.version.revision),
             cursor: entry.cursor.to_string(),
             time: rfc3339(entry.time_ms),
+            sold_at: entry.sold_at_ms.map(rfc3339),
             kind: entry.kind.name().to_owned(),
             order: entry.order.map(|id| id.to_string()),
             by: entry.by.as_deref().map(Into::into),

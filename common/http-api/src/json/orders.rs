@@ -121,7 +121,7 @@ pub struct Order {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<StockWarning>,
     /// The lines as they were requested. Present if the request had a line `id`, a line `total`, a `discount`, one item
-    /// at several prices, or a kit. For a channel's order, the basket also includes the `kept` lines.
+    /// at several prices, a kit or a fee. For a channel's order, the basket also includes the `kept` lines.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 200)]
     pub basket: Vec<BasketLine>,
@@ -133,6 +133,11 @@ pub struct Order {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub returned_total: Option<u64>,
+    /// Only in the response to a return: what its units are worth, which is the amount to pay back. A retry gets the
+    /// same amount. Absent until the upgrade from release 1.5.0 is finished.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Number)]
+    pub return_amount: Option<u64>,
     /// Present with `returned_total`: the amount that was refunded without a return of goods.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]

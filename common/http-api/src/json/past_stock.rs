@@ -73,7 +73,7 @@ pub struct ShelfRow {
 }
 
 /// Why past stock is incomplete. `before-level-11`: the journal did not record shelves yet. `untracked`: the item is
-/// untracked, or has been since that day.
+/// untracked, or has been since that day. `negative`: sales that were reported later took more than the shelf had.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Incompleteness {
@@ -82,4 +82,6 @@ pub enum Incompleteness {
     BeforeLevel11,
     /// The item is untracked, or has been since that day.
     Untracked,
+    /// Sales that were reported later took more units than the shelf had on record.
+    Negative,
 }

@@ -106,6 +106,11 @@ pub struct SalesRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub unmatched: Option<SalesUnmatched>,
+    /// The part of `net` that sales channels reported only after the report's whole period had ended. Present if the
+    /// period has any, but never in the row of an item.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub late: Option<SalesLate>,
 }
 
 /// The totals of a sales report over its whole period.
@@ -135,6 +140,11 @@ pub struct SalesTotals {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub unmatched: Option<SalesUnmatched>,
+    /// The part of `net` that sales channels reported only after the report's whole period had ended. Present if the
+    /// period has any, but never in the row of an item.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub late: Option<SalesLate>,
 }
 
 /// A number of units and their value. Net values can be negative.
@@ -173,11 +183,19 @@ pub struct SalesDiscounts {
     pub amount: i128,
 }
 
-/// The sum of the reported lines that match no item. They count on the day of their order's first report.
+/// The sum of the reported lines that match no item. They count on the day of their order's sale.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SalesUnmatched {
     /// The lines' amounts in the newest versions of their orders, less what was returned or cancelled, in minor units
     /// of the currency.
+    #[schema(value_type = i64)]
+    pub amount: i128,
+}
+
+/// The sum of the sales that were reported after the period in which they count had ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SalesLate {
+    /// The net amount of those sales, in minor units of the currency.
     #[schema(value_type = i64)]
     pub amount: i128,
 }
@@ -194,6 +212,6 @@ impl SalesTotals {
         let amount = sold.amount - paid_back + corrected.unwrap_or(0);
         let net = SalesSum { units: sold.units - returned.units, amount };
         let corrected = corrected.map(|amount| SalesCorrections { amount });
-        Self { sold, returned, net, refunded, corrected, discounted: None, unmatched: None }
+        Self { sold, returned, net, refunded, corrected, discounted: None, unmatched: None, late: None }
     }
 }

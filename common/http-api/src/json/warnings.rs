@@ -8,8 +8,8 @@ use super::schema;
 /// A warning that a request may have put absent units on sale, or have kept existing units off sale.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StockWarning {
-    /// The stable code of the warning. It is `counted-since` or `shipped-ahead`. For a channel's order also
-    /// `units-kept`, `over-shipped`, `shipped-lowered`, `location-changed`, `parcel-unclear`, `became-kit` or
+    /// The stable code of the warning. It is `counted-since`, `shipped-ahead` or `not-restocked`. For a channel's order
+    /// also `units-kept`, `over-shipped`, `shipped-lowered`, `location-changed`, `parcel-unclear`, `became-kit` or
     /// `parts-changed`. Until the upgrade from release 1.5.0 is finished, also `count-unclear`, `cancellation-unclear`,
     /// `delivery-unclear`, `price-unclear`, `return-unclear`, `loss-unclear`, `count-needed` or `withdrawn-committed`.
     pub code: String,

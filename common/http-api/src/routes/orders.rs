@@ -15,7 +15,7 @@ use crate::{
     backend::{Read, request::Call},
     body::MAX_BATCH_BODY,
     json::{Cancellation, Cancelled, NewOrder, NewRefund, NewReturn, Order, OrderBatch, OrderBatchAnswer, OrderPage},
-    notes::RETURN_UNCLEAR,
+    notes::{RETURN_UNCLEAR, warnings_in},
     openapi::parameters::*,
     page::parse_order_search,
     refusals::{absent_order, no_such_order},
@@ -167,11 +167,13 @@ async fn return_units(mut call: Call) -> Handled {
     let action = selling::parse_return(id, call.content_type(), &body)?;
     // A store at feature level 11 never sees `"unshipped": false`, and warns although the request was clear.
     let is_clear = matches!(&action, Action::Return(units) if units.shipped);
-    call.write_with_warnings(action, Some(&key), |answer, mut warnings| {
+    call.write_with_notes(action, Some(&key), |answer, notes| {
+        let mut warnings = warnings_in(notes);
         if is_clear {
             warnings.retain(|warning| warning.code != RETURN_UNCLEAR);
         }
-        Ok(ok(&selling::return_of(&answer.outcome)?.with_warnings(warnings)))
+        let order = Order { return_amount: notes.return_amount, ..selling::return_of(&answer.outcome)? };
+        Ok(ok(&order.with_warnings(warnings)))
     })
     .await
 }
@@ -206,5 +208,10 @@ async fn refund(mut call: Call) -> Handled {
 async fn cancel(mut call: Call) -> Handled {
     let id = call.id()?;
     let action = selling::parse_cancellation(id, &call.body().await?)?;
-    call.write(action, None, |answer| Ok(ok(&selling::cancellation_of(id, &answer.outcome)?))).await
+    call.write_with_warnings(action, None, |answer, warnings| {
+        let mut cancelled = selling::cancellation_of(id, &answer.outcome)?;
+        cancelled.warnings.extend(warnings);
+        Ok(ok(&cancelled))
+    })
+    .await
 }

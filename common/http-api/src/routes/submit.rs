@@ -11,7 +11,7 @@ use bytes::Bytes;
 use catalog_model::{
     Buyer, KeyOrigin,
     owners::owner,
-    v2::{Absence, Action, Answer, Data, ItemDetails, Outcome, ReadScope},
+    v2::{Absence, Action, Answer, Data, ItemDetails, Notes, Outcome, ReadScope},
 };
 use serde::Serialize;
 
@@ -20,7 +20,7 @@ use crate::{
     items::{ItemName, parse_content_type},
     json,
     key::Key,
-    notes::{as_replayed, warnings, with_notes},
+    notes::{as_replayed, notes_of, warnings_in, with_notes},
     problem::Problem,
     refusals::{not_placed, not_settled, reason},
     response::{self, CACHE_STATUS, Handled, IDEMPOTENCY_KEY, NO_CACHE, NO_STORE, REPLAYED, Refused},
@@ -52,7 +52,7 @@ impl Call {
         key: Option<&Key>,
         draft: impl FnOnce(&Answer) -> Draft,
     ) -> Handled {
-        self.write_with_warnings(action, key, |answer, _| draft(answer)).await
+        self.write_with_notes(action, key, |answer, _| draft(answer)).await
     }
 
     pub(super) async fn write_with_warnings(
@@ -61,13 +61,22 @@ impl Call {
         key: Option<&Key>,
         draft: impl FnOnce(&Answer, Vec<json::StockWarning>) -> Draft,
     ) -> Handled {
+        self.write_with_notes(action, key, |answer, notes| draft(answer, warnings_in(notes))).await
+    }
+
+    pub(super) async fn write_with_notes(
+        &self,
+        action: Action,
+        key: Option<&Key>,
+        draft: impl FnOnce(&Answer, &Notes) -> Draft,
+    ) -> Handled {
         self.check_right(&action)?;
         let decided = match key {
             Some(key) => self.backend.write(action, key, self.author(), self.deadline()).await,
             None => self.backend.write(action, &Key::made(), self.author(), self.deadline()).await,
         };
-        let warnings = warnings(&decided);
-        Ok(self.write_response(decided, key, |answer| draft(answer, warnings)))
+        let notes = notes_of(&decided).cloned().unwrap_or_default();
+        Ok(self.write_response(decided, key, |answer| draft(answer, &notes)))
     }
 
     pub(super) fn write_response(

@@ -119,6 +119,9 @@ record! {
         /// Lines for units that earlier versions of the order sold and the latest version no longer mentions; at most
         /// [`MAX_LINES`](crate::MAX_LINES). They count as sold like `lines`, and each has an item and a `total`.
         kept: Vec<MatchedLine> = (tag 4, level 10),
+        /// The time at which sales reports count the order's first sale: the `sold_at_ms` of that version, but no later
+        /// than its report. `None` if the sale counts when it was reported.
+        counts_at_ms: Option<u64> = (tag 5, level 12),
     }
 }
 
@@ -138,6 +141,8 @@ record! {
         /// Whether the line matched no item, and may be one of the [kept](ChannelOrder::kept) lines under a different
         /// identifier.
         may_be_renamed: bool = (tag 2, level 10),
+        /// Whether the item was a [fee](super::BasketLine::fee) when the order first had it.
+        fee: bool = (tag 3, level 12),
     }
 }
 

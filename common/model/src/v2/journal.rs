@@ -207,6 +207,9 @@ record! {
         order_reference: Option<Arc<str>> = (tag 7, level 8),
         /// The sales channel that the entry's order came from.
         channel: Option<Arc<str>> = (tag 8, level 9),
+        /// The time at which sales reports count the entry, if that is not `time_ms`: see
+        /// [`ChannelOrder::counts_at_ms`](super::ChannelOrder::counts_at_ms).
+        sold_at_ms: Option<u64> = (tag 9, level 12),
     }
 }
 
@@ -267,6 +270,8 @@ record! {
         /// How the whole command changed this item's shelf stock and committed units, by location. If the command has
         /// several journal lines for the item, only the first line has these changes.
         shelves: Vec<ShelfChange> = (tag 18, level 11),
+        /// Whether the order has this line as a fee, such as postage. Sales reports count its money, but not its units.
+        fee: bool = (tag 19, level 12),
     }
 }
 

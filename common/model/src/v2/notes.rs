@@ -53,6 +53,10 @@ record! {
         /// The sold or held units of a withdrawn item that are not physically at any location. Their orders keep
         /// waiting for the units.
         absent: Vec<Line> = (tag 17, level 11),
+        /// What the units of this return are worth.
+        return_amount: Option<u64> = (tag 18, level 12),
+        /// Units that a return or a cancellation would have restocked, but whose item is withdrawn or has become a kit.
+        not_restocked: Vec<Line> = (tag 19, level 12),
     }
 }
 

@@ -71,5 +71,7 @@ record! {
         options: NamedTexts = (tag 4, level 11),
         /// Whether the item is untracked or has been since that time, so that the figures may lack some movements.
         untracked: bool = (tag 5, level 11),
+        /// Whether sales that were reported later took more units than the shelf had on record at that time.
+        is_negative: bool = (tag 6, level 12),
     }
 }

@@ -115,8 +115,11 @@ record! {
         discounted: Vec<i128> = (tag 5, level 11),
         /// Whether the store sums discounts, which it does from feature level 11 on.
         discounts_known: bool = (tag 6, level 11),
-        /// For each period: the net amount of the lines that match no item, in the orders that sales channels first
-        /// reported then. It is in no other figure. Empty if no period has such an amount.
+        /// For each period: the net amount of the lines that match no item, in the orders that sales channels sold
+        /// then. It is in no other figure. Empty if no period has such an amount.
         unmatched: Vec<i128> = (tag 7, level 12),
+        /// For each period: the part of its net amount that sales channels reported only after the last period had
+        /// ended. Empty if no period has such an amount.
+        late: Vec<i128> = (tag 8, level 12),
     }
 }

@@ -62,7 +62,8 @@ function explainExcess(order, { item_number, left }, isUnshipped) {
 
 /** @type {(order: Order, after: Order, shown: number | undefined) => void} */
 function finish(order, after, shown) {
-  const worth = returnedTotal(after) - returnedTotal(order);
+  // The response lacks the amount until the upgrade from the previous release is finished.
+  const worth = after.return_amount ?? returnedTotal(after) - returnedTotal(order);
   const amount = money(worth, order.currency);
   const units = many(unitsIn(after.returned) - unitsIn(order.returned), "unit");
   toast(`Returned ${units} worth ${amount} from order ${orderName(order)}.${newWarningRemark(order, after)}`);

@@ -34,16 +34,17 @@ const amountsOf = ({ total, currency }) => AMOUNTS.filter(({ key }) => total[key
 
 /** @type {(report: SalesReport) => boolean} */
 export const hasSales = ({ total }) =>
-  Boolean(total.sold.units || total.returned.units || total.refunded || total.corrected || total.discounted
-    || total.unmatched);
+  Boolean(total.sold.units || total.sold.amount || total.returned.units || total.returned.amount || total.refunded
+    || total.corrected || total.discounted || total.unmatched);
 
 /** @type {(report: SalesReport) => HTMLElement} */
 export function salesTotals(report) {
   const { total, currency } = report;
   const amounts = amountsOf(report).map(({ label, of }) => [label, of(total)]);
   const unmatched = ["Unmatched", total.unmatched && balance(total.unmatched.amount, currency)];
+  const late = ["Reported later", total.late && balance(total.late.amount, currency)];
   const units = ["Net units", count(total.net.units)];
-  return stats(["Net sales", balance(total.net.amount, currency)], ...amounts, unmatched, units);
+  return stats(["Net sales", balance(total.net.amount, currency)], ...amounts, unmatched, late, units);
 }
 
 /**

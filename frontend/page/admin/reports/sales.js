@@ -65,7 +65,8 @@ async function readSales(reading, query) {
 const arithmetic = ({ total }) => `Net sales are Sold less Returned${total.refunded ? " and Refunded" : ""}${total.corrected ? ", plus Corrected" : ""}.`
   + `${total.discounted ? " The discounts are already taken off Sold." : ""}`
   + " A return or refund counts on the day on which it was made."
-  + (total.unmatched ? " Unmatched is what channels sold of unknown items. It is in no other figure." : "");
+  + (total.unmatched ? " Unmatched is what channels sold of unknown items. It is in no other figure." : "")
+  + (total.late ? " Reported later is the part of the net sales that channels reported only after this period had ended." : "");
 
 /** @type {(page: Page, reading: Reading, period: Period) => Promise<Result | string>} */
 async function readReport(page, reading, period) {

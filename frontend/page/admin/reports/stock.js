@@ -44,10 +44,13 @@ async function readStock({ get, progress }, day, location) {
  */
 function caveats({ rows, incomplete }) {
   const untracked = new Set(rows.filter((row) => row.incomplete === "untracked").map((row) => row.item_number)).size;
+  const negative = rows.filter((row) => row.incomplete === "negative").length;
   const texts = [
     incomplete && "This day is incomplete: it ended before the store began to record what is on each shelf. The figures are estimates, and items may be missing, so check them against a count.",
     untracked && `${many(untracked, "item is", "items are")} marked “Not tracked”: the store was not counting the units on that day or at some time since, `
       + "so the figures are only what is known.",
+    negative && `${many(negative, "row is", "rows are")} marked “Incomplete”: sales that were reported later took more units than the shelf had on record. `
+      + "Look for a delivery or a transfer that was entered late.",
   ];
   return texts.flatMap((text) => (text ? [h("p", { class: "notice" }, text)] : []));
 }

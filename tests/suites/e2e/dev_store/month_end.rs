@@ -136,7 +136,10 @@ async fn each_past_day_has_the_stock_that_was_shown_then_also_after_a_restore() 
     let rows = ["1,CAN,Can,,main,30,12,1.00,EUR,", "1,CAN,Can,,stall,10,0,1.00,EUR,", "2,MUG,Mug,,main,5,0,9.00,EUR,"];
     assert_eq!(Vec::from_iter(csv.lines().skip(1)), rows.map(|row| format!("{day},{row}")));
     let csv = store.catalogctl(&["sales", "--period", day, "--by", "month", "--zone", ZONE, "-o", "csv"]).await;
-    assert_eq!(csv.lines().nth(1), Some(&*format!("{},12,9.00,0,0.00,12,9.00,EUR,0.00,0.00,1.00,0.00", &day[..7])));
+    assert_eq!(
+        csv.lines().nth(1),
+        Some(&*format!("{},12,9.00,0,0.00,12,9.00,EUR,0.00,0.00,1.00,0.00,0.00", &day[..7]))
+    );
 
     let cluster = &TestCluster::prepare("month-end", &Options::single()).await;
     let backup = cluster.data("month-end.backup").display().to_string();

@@ -8,7 +8,7 @@ use std::cell::RefCell;
 use catalog_model::v2::{
     Action, Answer, ChannelLine, Command, CountRow, NewItem, ProfilePatch, Return, Sells, SkuLine,
 };
-use http_api::json::{ItemChange, ReturnLine, ShopChange};
+use http_api::json::{ItemChange, ReturnLine, ShopChange, Time};
 use serde_json::{Value, json};
 
 use super::Line;
@@ -124,6 +124,7 @@ pub fn describe(action: &Action) -> Option<Value> {
             "channel": report.channel, "number": report.number, "version": report.version, "cancelled": report.cancelled.then_some(true),
             "lines": Value::from_iter(report.lines.iter().map(describe_reported)), "currency": report.currency,
             "locations": (!report.locations.is_empty()).then_some(&report.locations), "discount": report.discount,
+            "sold_at": report.sold_at_ms.map(Time),
         }),
         Action::ChangeShipment(change) => {
             reference = change.reference.as_ref();

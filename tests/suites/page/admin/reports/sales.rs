@@ -28,11 +28,11 @@ pub async fn the_keyboard_chooses_calendar_periods(admin: &Admin, store: &DevSto
         [0, 1, 15, 20, 31].map(|day| rows[day].join(",")),
         [
             "day,sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency,refunded_amount,\
-             corrected_amount,discounted_amount,unmatched_amount",
-            "2040-12-01,11,1290.93,0,0.00,11,1290.93,EUR,0.00,0.00,0.57,0.00",
-            "2040-12-15,2,2.00,0,0.00,2,1.80,EUR,0.00,-0.20,0.00,0.00",
-            "2040-12-20,0,0.00,1,5.70,-1,-6.70,EUR,1.00,0.00,0.00,0.00",
-            "2040-12-31,3,17.10,0,0.00,3,17.10,EUR,0.00,0.00,0.00,0.00",
+             corrected_amount,discounted_amount,unmatched_amount,late_amount",
+            "2040-12-01,11,1290.93,0,0.00,11,1290.93,EUR,0.00,0.00,0.57,0.00,0.00",
+            "2040-12-15,2,2.00,0,0.00,2,1.80,EUR,0.00,-0.20,0.00,0.00,0.00",
+            "2040-12-20,0,0.00,1,5.70,-1,-6.70,EUR,1.00,0.00,0.00,0.00,0.00",
+            "2040-12-31,3,17.10,0,0.00,3,17.10,EUR,0.00,0.00,0.00,0.00,0.00",
         ]
     );
     assert_eq!(rows, store.csv("sales --from 2040-12-01 --to 2040-12-31").await);
