@@ -6,6 +6,7 @@ pub(crate) mod events;
 pub(crate) mod import;
 pub(crate) mod index_builder;
 pub(crate) mod index_state;
+mod lookup;
 pub(crate) mod packed_profile;
 mod packed_texts;
 pub(crate) mod pages;

@@ -15,6 +15,8 @@
 //! to the position of the others, until enough items are found. The worst case is a search that finds nothing: it takes
 //! as many steps as its smallest set has pages. A ranked search may take that many steps too.
 
+#[cfg(test)]
+mod barcode_tests;
 mod dictionary;
 mod finder;
 mod fuzzy;
@@ -42,7 +44,7 @@ use std::{
 
 use catalog_model::{Item, ItemNumber, words};
 use dictionary::{Dictionary, Sets};
-pub(crate) use fuzzy::{Fuzzy, Lookup};
+pub(crate) use fuzzy::{Among, Fuzzy, Lookup};
 use intersection::{Union, intersection};
 pub(crate) use matches::Matches;
 use postings::{Postings, WIDTH, page_of};
@@ -162,10 +164,10 @@ impl Index {
         }
     }
 
-    /// Starts a fuzzy search among the items of `topic`, or among all items if `topic` is `None`.
-    pub fn fuzzy<'a>(&'a self, topic: Option<&str>, items: &'a dyn Lookup) -> Fuzzy<'a> {
-        let topic = topic.map(|topic| self.topics.get(topic.as_bytes()).into_iter().collect());
-        Fuzzy { index: self, topic, items }
+    /// Starts a fuzzy search. Its matches are limited to the topic, but the caller must filter them by `on_sale`.
+    pub fn fuzzy<'a>(&'a self, among: Among<'a>, items: &'a dyn Lookup) -> Fuzzy<'a> {
+        let topic = among.topic.map(|topic| self.topics.get(topic.as_bytes()).into_iter().collect());
+        Fuzzy { index: self, among, topic, items }
     }
 }
 

@@ -110,7 +110,7 @@ pub enum Command {
         /// The words to search for, or their beginnings. An item's title must contain all of them
         #[arg(required = true)]
         words: Vec<String>,
-        /// Tolerate plurals, typos and different spacing, and also search SKUs, barcodes, topics, tags and vendors
+        /// Tolerate plurals, typos and different spacing, and also search SKUs, barcodes, topics and short attributes
         #[arg(long)]
         fuzzy: bool,
         /// Search only the items of this topic (category)

@@ -14,8 +14,8 @@ mod tests;
 
 use bytes::Bytes;
 use catalog_model::{
-    Event, Item, Revision,
-    v2::{ItemDetails, Sort},
+    Event, Item, Revision, barcodes,
+    v2::{ItemDetails, ItemQuery},
 };
 
 pub use conditions::Conditions;
@@ -49,14 +49,15 @@ pub fn etag(item: &Item) -> String {
     format!("\"{}\"", item.version)
 }
 
-/// The body of a page. `more` says whether there are further items.
-pub fn page_json(items: &[ItemDetails], sort: Option<Sort>, more: bool, revision: Revision) -> Bytes {
-    to_bytes(&page(items, sort, more, revision))
+/// The body of a page that answers `query`. `more` says whether there are further items.
+pub fn page_json(items: &[ItemDetails], query: &ItemQuery, more: bool, revision: Revision) -> Bytes {
+    to_bytes(&page(items, query, more, revision))
 }
 
-pub(crate) fn page(items: &[ItemDetails], sort: Option<Sort>, more: bool, revision: Revision) -> json::ItemPage {
-    let next = if more { items.last().map(|last| sorting::cursor(sort, last)) } else { None };
-    json::ItemPage { items: items.iter().map(Into::into).collect(), next, revision }
+pub(crate) fn page(items: &[ItemDetails], query: &ItemQuery, more: bool, revision: Revision) -> json::ItemPage {
+    let next = if more { items.last().map(|last| sorting::cursor(query.sort, last)) } else { None };
+    let is_product_number = query.barcode.as_deref().map(barcodes::is_product_number);
+    json::ItemPage { items: items.iter().map(Into::into).collect(), next, revision, is_product_number }
 }
 
 /// Serializes a change event as the `data` of a Server-Sent Event of `/v1/watch`.

@@ -5,6 +5,7 @@
 
 #![warn(missing_docs)]
 
+pub mod barcodes;
 pub mod encoding;
 pub mod frame;
 #[cfg(test)]

@@ -113,10 +113,10 @@ impl CachedValue {
                 (compat::search_body(items.iter().map(row)), None, StatusCode::OK)
             }
             (CacheKey::Page(query) | CacheKey::Skus(query), Data::Items { items, more }) => {
-                (items::page_json(items, query.sort, *more, revision), None, StatusCode::OK)
+                (items::page_json(items, query, *more, revision), None, StatusCode::OK)
             }
             (CacheKey::Sku(_), Data::Items { items, more }) => {
-                (items::page_json(items, None, *more, revision), None, StatusCode::OK)
+                (items::page_json(items, &ItemQuery::default(), *more, revision), None, StatusCode::OK)
             }
             (CacheKey::Stock(name), Data::Items { items, .. }) => match items.first() {
                 Some(item) => (items::stock_json(item, revision)?, None, StatusCode::OK),
@@ -214,8 +214,9 @@ pub fn page_key(mut page: ItemQuery) -> Option<CacheKey> {
             page.sku = Some(sku);
         }
     }
-    // A fuzzy search cannot use the `Skus` key, because its spelling correction depends on all items.
-    if page.skus.is_some() && !page.fuzzy && page.numbers.is_none() && page.max_quantity.is_none() {
+    // What a fuzzy search or a barcode means depends on all items, so they cannot use the `Skus` key.
+    let depends_on_all = page.fuzzy || page.barcode.is_some();
+    if page.skus.is_some() && !depends_on_all && page.numbers.is_none() && page.max_quantity.is_none() {
         return Some(CacheKey::Skus(Arc::new(page)));
     }
     let rows = page.numbers.as_ref().map_or(0, Vec::len).max(page.limit? as usize);

@@ -95,6 +95,22 @@ async fn one_list_has_the_variants_of_several_products() {
 }
 
 #[tokio::test]
+async fn a_barcode_is_found_in_another_spelling_until_an_item_has_it_exactly() {
+    let shop = Described::open("").await;
+    shop.change(1, json!({"sku": "A", "barcode": "978-3-16-148410-0"})).await;
+    let queries = ["barcode=9783161484100", "barcode=9783161484100&sku=A&sku=B", "barcode=9783161484100&location=main"];
+    for query in queries {
+        assert_eq!(shop.listed(query).await, [1], "{query}");
+    }
+    shop.change(3, json!({"barcode": "9783161484100"})).await;
+    assert_eq!([shop.listed(queries[0]).await, shop.listed(queries[1]).await], [vec![3], vec![]]);
+    for (code, is_valid) in [("04006381333931", true), ("04006381333932", false)] {
+        let page = json!({"items": [], "is_product_number": is_valid});
+        shop.expect(&format!("GET /v1/items?barcode={code}"), NONE, 200, page).await;
+    }
+}
+
+#[tokio::test]
 async fn lists_filter_by_identifiers_and_leave_out_what_is_not_on_sale() {
     let shop = Described::open("").await;
     shop.change(1, json!({"sku": "A/1 +", "barcode": "007", "product": "shirt"})).await;

@@ -11,7 +11,11 @@
 
 use std::sync::Arc;
 
-use catalog_model::{ItemNumber, v2::Profile};
+use catalog_model::{
+    ItemNumber,
+    barcodes::{Key, ProductNumber, product_numbers},
+    v2::Profile,
+};
 use imbl::OrdSet;
 
 use super::packed_profile::PackedProfile;
@@ -45,6 +49,8 @@ pub(crate) struct Profiles {
     by_number: DenseMap<ItemNumber, Arc<PackedProfile>>,
     /// One index for each [`Identifier`], holding pairs of text and item number.
     indexes: [DenseMap<(Arc<str>, ItemNumber), ()>; 4],
+    /// The product numbers that the barcodes and SKUs spell, each with its item's number.
+    product_numbers: DenseMap<(ProductNumber, ItemNumber), ()>,
     /// The items whose sale has not opened yet and is not paused, ordered by opening time.
     openings: OrdSet<(u64, ItemNumber)>,
     /// Pairs of a part's item number and the number of a kit that contains the part.
@@ -75,6 +81,18 @@ impl Profiles {
     /// The item whose `identifier` field equals `text`. If several items match, the lowest number.
     pub fn find(&self, identifier: Identifier, text: &Arc<str>) -> Option<ItemNumber> {
         self.all_with(identifier, text.clone(), 0).next()
+    }
+
+    /// The items that have `key`, in ascending order.
+    pub fn with_key(&self, key: Key<'_>) -> Vec<ItemNumber> {
+        match key {
+            Key::Barcode(text) => self.all_with(Identifier::Barcode, text.into(), 0).collect(),
+            Key::Sku(text) => self.all_with(Identifier::Sku, text.into(), 0).collect(),
+            Key::Number(number) => {
+                let from = self.product_numbers.iter_from(&(number, 0));
+                from.map_while(|((other, item_number), ())| (*other == number).then_some(*item_number)).collect()
+            }
+        }
     }
 
     /// The items whose sale is due to open at or before `time_ms`.
@@ -116,6 +134,12 @@ impl Profiles {
         for part in profile.iter().flat_map(|profile| profile.parts()) {
             self.kits.insert((part.item_number, item_number));
         }
+        for number in before.iter().flat_map(|profile| numbers_of(profile)) {
+            self.product_numbers.remove(&(number, item_number));
+        }
+        for number in profile.iter().flat_map(|profile| numbers_of(profile)) {
+            self.product_numbers.insert((number, item_number), ());
+        }
         for identifier in Identifier::ALL {
             let entry =
                 |profile: &Option<Arc<PackedProfile>>| Some((identifier.of(profile.as_ref()?)?.clone(), item_number));
@@ -137,4 +161,8 @@ impl Profiles {
         }
         profile
     }
+}
+
+fn numbers_of(profile: &PackedProfile) -> Vec<ProductNumber> {
+    product_numbers(profile.barcode.as_deref().into_iter().chain(profile.sku.as_deref()))
 }

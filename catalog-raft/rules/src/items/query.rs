@@ -8,13 +8,13 @@ use std::{
 
 use catalog_model::{
     Item, ItemNumber,
-    v2::{ItemDetails, ItemQuery, ItemSummary, MAX_SUMMARY_TOPICS, Profile, SaleFilter},
+    v2::{ItemDetails, ItemQuery, ItemSummary, MAX_SUMMARY_TOPICS, Profile},
     words,
 };
 use foldhash::fast::RandomState;
 
 use super::{packed_profile::PackedProfile, profiles::Identifier, sorted::first_sorted, view::View};
-use crate::search::{Matches, Ranked, set_of};
+use crate::search::{Among, Lookup, Matches, Ranked, set_of};
 
 type Items<'a> = Box<dyn Iterator<Item = &'a Item> + 'a>;
 
@@ -66,7 +66,7 @@ impl View {
     }
 
     fn first_ranked(&self, query: &ItemQuery, count: usize) -> Option<Vec<Ranked>> {
-        let search = self.index.ready()?.fuzzy(query.topic.as_deref(), self);
+        let search = self.index.ready()?.fuzzy(Among::of(query), self);
         let Some(mut ranking) = search.rank(query.words.as_deref().unwrap_or_default()) else {
             // The query has no search words, so all items rank equally.
             let no_words = BTreeSet::new();
@@ -99,9 +99,9 @@ impl View {
 
     /// The matches of a fuzzy search. `Some(None)` if `query` is not a fuzzy search with at least one word. `None` if
     /// the search index is needed but not ready.
-    fn fuzzy_matches(&self, query: &ItemQuery) -> Option<Option<Matches<'_>>> {
+    fn fuzzy_matches<'a>(&'a self, query: &'a ItemQuery) -> Option<Option<Matches<'a>>> {
         Some(match &query.words {
-            Some(words) if query.fuzzy => self.index.ready()?.fuzzy(query.topic.as_deref(), self).find(words),
+            Some(words) if query.fuzzy => self.index.ready()?.fuzzy(Among::of(query), self).find(words),
             _ => None,
         })
     }
@@ -138,7 +138,8 @@ impl View {
         let variants_of = |product: &Arc<str>| self.profiles.all_with(Identifier::Product, product.clone(), after);
         let of_products: Option<BTreeSet<_>> =
             query.products.as_ref().map(|products| products.iter().flat_map(variants_of).collect());
-        let sets = [numbers, of_skus, of_products].into_iter().flatten();
+        let of_barcode = query.barcode.as_ref().map(|code| BTreeSet::from_iter(self.with_code(code, Among::of(query))));
+        let sets = [numbers, of_skus, of_products, of_barcode].into_iter().flatten();
         if let Some(numbers) = sets.reduce(|one, other| &one & &other) {
             return Some(Box::new(numbers.into_iter().filter(move |number| *number > after)));
         }
@@ -146,7 +147,7 @@ impl View {
         Some(Box::new(self.profiles.all_with(identifier, text.into(), after)))
     }
 
-    /// Whether `item` passes the query's filters on stock, sale state, kits and identifiers.
+    /// Whether `item` passes the query's filters on stock, sale state, kits, SKU and product.
     fn passes(&self, query: &ItemQuery, item: &Item) -> bool {
         let number = item.item_number;
         let text_of = |identifier: Identifier| Some(&**identifier.of(self.profiles.get(number)?)?);
@@ -159,7 +160,7 @@ impl View {
         };
         query.max_quantity.is_none_or(|most| free() <= most && self.is_tracked(number))
             && (!query.in_stock || sellable() > 0 || !self.is_tracked(number))
-            && (query.on_sale == SaleFilter::Any || self.is_paused(number) == (query.on_sale == SaleFilter::OffSale))
+            && self.is_among(number, Among { topic: None, on_sale: query.on_sale })
             && (!query.kits || self.is_kit(number))
             && (!query.owed || balances().any(|balance| balance.owed > 0))
             && (!query.promised || balances().any(|balance| balance.promised > 0))
@@ -200,8 +201,7 @@ impl View {
 }
 
 fn identifiers(query: &ItemQuery) -> impl Iterator<Item = (Identifier, &str)> {
-    let texts =
-        [(Identifier::Sku, &query.sku), (Identifier::Barcode, &query.barcode), (Identifier::Product, &query.product)];
+    let texts = [(Identifier::Sku, &query.sku), (Identifier::Product, &query.product)];
     texts.into_iter().filter_map(|(identifier, text)| Some((identifier, text.as_deref()?)))
 }
 

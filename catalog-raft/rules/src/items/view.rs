@@ -10,9 +10,9 @@ use crate::{
     items::index_state::IndexState,
     items::packed_profile::PackedProfile,
     items::pages::Pages,
-    items::profiles::{Identifier, Profiles},
+    items::profiles::Profiles,
     rows::{self, Row, Table},
-    search::{Described, Lookup, set_of},
+    search::{Described, set_of},
     stock::{Permit, Shelves},
 };
 
@@ -346,16 +346,6 @@ impl View {
     pub(crate) fn changed_since(&self, revision: Revision) -> impl Iterator<Item = (Revision, ItemNumber)> {
         let stamp = if revision > self.loaded_at { revision } else { 0 };
         self.rows.stamped_since(stamp).map(|(item_number, kept)| (kept.row.revision(), item_number))
-    }
-}
-
-impl Lookup for View {
-    fn described(&self, item_number: ItemNumber) -> Option<Described<'_>> {
-        Some(Described::of(self.item(item_number)?, &self.profiles))
-    }
-
-    fn with_barcode(&self, barcode: &str) -> Vec<ItemNumber> {
-        self.profiles.all_with(Identifier::Barcode, barcode.into(), 0).collect()
     }
 }
 

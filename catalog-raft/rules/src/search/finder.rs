@@ -5,7 +5,7 @@
 //! texts.
 
 use super::{
-    Index, Lookup,
+    Among, Index, Lookup,
     dictionary::Dictionary,
     matches::Matches,
     phrase::{MAX_PARTS, MAX_WORD, Word},
@@ -26,13 +26,14 @@ pub(super) struct Finder<'a> {
     /// The last field to search. All fields up to and including this one are searched.
     pub last: Field,
     pub items: &'a dyn Lookup,
+    pub among: Among<'a>,
 }
 
 impl<'a> Finder<'a> {
     pub fn find(&self, word: &Word, extent: Extent) -> Matches<'a> {
         let forms = word.forms.iter();
         let forms =
-            forms.flat_map(|forms| [self.term(&forms[0], extent), self.whole(&forms[1..]), self.barcodes(forms)]);
+            forms.flat_map(|forms| [self.term(&forms[0], extent), self.whole(&forms[1..]), self.with_code(&forms[0])]);
         let typed = (word.typed != word.plain).then(|| self.term(&word.typed, extent));
         let measures = word.measures.iter().map(|parts| self.in_sequence(self.with_all(parts), &parts.concat()));
         Matches::any(forms.chain(typed).chain([self.divided(&word.plain, extent)]).chain(measures))
@@ -63,9 +64,9 @@ impl<'a> Finder<'a> {
         Matches::all(words.iter().map(|word| self.whole(&[word])))
     }
 
-    pub fn barcodes(&self, texts: &[String]) -> Matches<'a> {
-        let texts = if self.last == Field::Label { texts } else { &[] };
-        Matches::listed(texts.iter().flat_map(|text| self.items.with_barcode(text)))
+    pub fn with_code(&self, code: &str) -> Matches<'a> {
+        let numbers = (self.last == Field::Label).then(|| self.items.with_code(code, self.among));
+        Matches::listed(numbers.into_iter().flatten())
     }
 
     /// Matches `word` as several consecutive terms: `tshirt` as `t` and `shirt`, or `500ml` as `500` and `ml`.

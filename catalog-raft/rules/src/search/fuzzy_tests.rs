@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use catalog_model::{
     Item, ItemNumber, Version,
-    v2::{ItemQuery, Profile, Sort, SortField},
+    v2::{ItemQuery, Profile, SaleFilter, Sort, SortField},
 };
 use proptest::{collection::vec, option, prelude::*};
 
@@ -24,7 +24,11 @@ pub(super) fn item(item_number: ItemNumber, title: &str, topic: &str) -> Item {
 fn profile(sku: &str, vendor: &str, barcode: &str) -> Option<Arc<Profile>> {
     let mut profile = Profile::default();
     [profile.sku, profile.barcode] = [sku, barcode].map(|text| (!text.is_empty()).then(|| text.into()));
-    profile.attributes = vec![("vendor".into(), vendor.into()), ("description".into(), "unsearched".into())];
+    profile.attributes = vec![
+        ("description".into(), "unsearched ".repeat(10).into()),
+        ("image".into(), "https://example.com/unsearched.png".into()),
+        (if sku.len() < 6 { "vendor" } else { "Autor" }.into(), vendor.into()),
+    ];
     Some(Arc::new(profile))
 }
 
@@ -126,6 +130,18 @@ fn a_word_is_corrected_if_it_matches_nothing_in_the_topic() {
     assert_eq!(numbers(&view, &query), [0; 0]);
     query.topic = None;
     assert_eq!(numbers(&view, &query), [11]);
+}
+
+/// Otherwise a missing correction would tell a buyer which words the attributes of hidden items have.
+#[test]
+fn a_hidden_item_does_not_change_the_results_of_those_on_sale() {
+    let (mut view, mut query) = (shop(), search("dimond"));
+    let mut draft = Profile::default();
+    (draft.off_sale, draft.attributes) = (true, vec![("author".into(), "Dimond".into())]);
+    view.set_profile(1, Some(Arc::new(draft)));
+    assert_eq!(numbers(&view, &query), [9]);
+    query.on_sale = SaleFilter::Any;
+    assert_eq!(numbers(&view, &query), [1]);
 }
 
 #[derive(Debug, Clone)]

@@ -78,6 +78,16 @@ fn titles_come_before_other_texts_and_whole_words_before_beginnings_and_correcti
 }
 
 #[test]
+fn the_exact_title_comes_first() {
+    let long = "one two three four five six seven eight nine ten eleven twelve thirteen";
+    let longer = format!("{long} more");
+    let titles = ["Man, Dog", "Dogs, man", "Dogman", "Dog Man", &longer, long, "Road", "The Roads", "The road"];
+    let cases: &[(&str, &[ItemNumber])] =
+        &[("dog man", &[4, 3, 1, 2]), (long, &[6, 5]), ("The Road", &[9, 8, 7]), ("road", &[7, 8, 9])];
+    check(&titles.map(|title| [title, "Books", "", ""]), cases);
+}
+
+#[test]
 fn a_typo_in_a_sku_comes_after_the_corrected_titles_unless_that_sku_was_typed() {
     let rows = [
         ["Horse", "Pendants", "EARING-HORSE-2", ""],

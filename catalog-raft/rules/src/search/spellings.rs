@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rust_stemmers::{Algorithm, Stemmer};
 
-/// The length of the longest barcode.
+/// The most digits to which a number is padded with zeros, as in the SKU `AB-0004711`.
 const MAX_DIGITS: usize = 14;
 /// Pairs of singular and plural endings, each with whether the stemmer recognises the pair.
 const ENDINGS: [(&str, &str, bool); 6] = [

@@ -6,7 +6,10 @@ use catalog_model::{Item, words};
 
 use crate::items::{packed_profile::PackedProfile, profiles::Profiles};
 
-/// The item attributes that a fuzzy search covers, each with the field that it is indexed under.
+/// The longest value, in bytes, of an attribute that is searched. Names and codes fit. Descriptions do not: they would
+/// fill the memory, and match nearly any search.
+const MAX_SEARCHED: usize = 100;
+/// The attributes that are searched whatever their value, each with the field that it is indexed under.
 const ATTRIBUTES: [(&str, Field); 3] = [("vendor", Field::Detail), ("brand", Field::Detail), ("tags", Field::Label)];
 
 /// The index terms of [`Field::Length`], one for each title length in words. Longer titles get no term.
@@ -16,7 +19,7 @@ pub(super) const LENGTHS: [&str; 12] = ["1", "2", "3", "4", "5", "6", "7", "8", 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Field {
     Title,
-    /// The topic, the vendor and the options.
+    /// The topic, the options, and the attributes other than tags.
     Detail,
     /// The SKU and the tags.
     Label,
@@ -43,9 +46,8 @@ impl<'a> Described<'a> {
     /// own index.
     pub(super) fn texts(self) -> impl Iterator<Item = (Field, &'a str)> {
         let of_profile = self.profile.into_iter().flat_map(|profile| {
-            let attributes = profile.attributes.iter().filter_map(|(name, value)| {
-                Some((ATTRIBUTES.iter().find(|(known, _)| name.eq_ignore_ascii_case(known))?.1, value))
-            });
+            let attributes =
+                profile.attributes.iter().filter_map(|(name, value)| Some((field_of(name, value)?, value)));
             let options = profile.options.iter().map(|(_, value)| (Field::Detail, value));
             profile.sku.iter().map(|sku| (Field::Label, &**sku)).chain(attributes).chain(options)
         });
@@ -100,6 +102,13 @@ impl<'a> Described<'a> {
             all.contains(joined)
         })
     }
+}
+
+/// The field that an attribute is indexed under, or `None` if the attribute is not searched.
+fn field_of(name: &str, value: &str) -> Option<Field> {
+    let is_url = || value.contains("://") || ["/", "www.", "data:"].iter().any(|start| value.starts_with(start));
+    let known = ATTRIBUTES.iter().find(|(known, _)| name.eq_ignore_ascii_case(known));
+    known.map(|(_, field)| *field).or_else(|| (value.len() <= MAX_SEARCHED && !is_url()).then_some(Field::Detail))
 }
 
 /// Converts Latin letters such as ł, ø and æ to ASCII. Other alphabets are left unchanged, because their readers type

@@ -143,7 +143,7 @@ pub struct ItemFilter {
     /// List only the item with this SKU
     #[arg(long, value_name = "TEXT", value_parser = identifier)]
     sku: Option<String>,
-    /// List only items with this barcode
+    /// List only items with this barcode, or else with another spelling of its product number
     #[arg(long, value_name = "TEXT", value_parser = identifier)]
     barcode: Option<String>,
     /// List only the variants of the product with this handle, as set by add --product

@@ -26,8 +26,8 @@ fn items_and_pages_are_exact() {
     assert_eq!(item_json(&ItemDetails::new(item())), expected);
     assert_eq!(etag(&item()), "\"41.3\"");
     let page = format!(r#"{{"items":[{expected}],"next":"4","revision":44}}"#);
-    assert_eq!(page_json(&[ItemDetails::new(item())], None, true, 44), page);
-    assert_eq!(page_json(&[], None, false, 44), r#"{"items":[],"next":null,"revision":44}"#);
+    assert_eq!(page_json(&[ItemDetails::new(item())], &Default::default(), true, 44), page);
+    assert_eq!(page_json(&[], &Default::default(), false, 44), r#"{"items":[],"next":null,"revision":44}"#);
 }
 
 #[test]

@@ -133,6 +133,16 @@ pub struct Item {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub unsold: Option<u64>,
+    /// If true, the item is a fee, such as postage. A fee bears only the part of a discount that exceeds the goods, and
+    /// sales count its amount but not its units.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub fee: Option<bool>,
+    /// With `stock=true`: how many units of `quantity` are only promised, so that an order of them waits. Absent if
+    /// there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub preorder: Option<u64>,
 }
 
 /// A page of items.
@@ -147,6 +157,16 @@ pub struct ItemPage {
     /// The revision of the store at which the data was read.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
+    /// Whether the request's `barcode` is a product number (GTIN) with a right check digit, whether or not an item has
+    /// it. Absent if the request has no `barcode`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub is_product_number: Option<bool>,
+}
+
+/// The topic of a new item whose request has none.
+pub(crate) fn default_topic() -> String {
+    "Other".to_owned()
 }
 
 with_profile! {
@@ -161,13 +181,14 @@ with_profile! {
         /// The item's title.
         #[schema(value_type = schema::Title)]
         pub title: String,
-        /// The item's topic (category).
+        /// The item's topic (category). The default is `Other`.
+        #[serde(default = "default_topic")]
         #[schema(value_type = schema::Topic)]
         pub topic: String,
         /// The price of one unit.
         #[schema(value_type = schema::Number)]
         pub cost: Integer,
-        /// The initial stock, in units. Required unless the item is a kit.
+        /// The initial stock, in units. Required unless the item is a kit or a fee.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = schema::Number)]
         pub quantity: Option<Integer>,
@@ -300,6 +321,7 @@ impl Item {
             per_customer: stock.per_customer,
             owed: stock.owed,
             promised: stock.promised,
+            preorder: stock.preorder,
             sellable: stock.sellable,
             unsold: stock.unsold,
             ..self
@@ -319,6 +341,7 @@ impl Item {
         profile.untracked = !self.is_tracked();
         profile.off_sale = !self.is_on_sale();
         profile.no_shipping = self.requires_shipping == Some(false);
+        profile.fee = self.fee == Some(true);
         profile.opens_at_ms = self.opens_at.as_ref().and_then(|text| text.parse().ok()).map(|Time(ms)| ms);
         let units = |part: &KitPart| Line { item_number: part.item_number, quantity: part.quantity };
         profile.parts = self.parts.iter().map(units).collect();
@@ -353,6 +376,7 @@ impl From<&ItemDetails> for Item {
             attributes: profile.attributes.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect(),
             tracked: profile.untracked.then_some(false),
             requires_shipping: profile.no_shipping.then_some(false),
+            fee: profile.fee.then_some(true),
             on_sale: profile.off_sale.then_some(false),
             opens_at: profile.opens_at_ms.map(rfc3339),
             parts: parts.iter().map(Into::into).collect(),

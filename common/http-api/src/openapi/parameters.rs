@@ -78,7 +78,7 @@ parameters! {
     /// At most 256 bytes and 32 words.
     Search = Query("q", string().max_length(Some(256)));
     /// How `q` is matched. The default is `prefix`. `fuzzy` also finds plurals, joined or split words, and words inside
-    /// text without spaces, and searches parts of SKUs, barcodes, topics, vendors, tags and options. `fuzzy` ignores
+    /// text without spaces, and searches barcodes, parts of SKUs, topics, options and short attributes. `fuzzy` ignores
     /// filler words, and corrects one typo in an unknown word.
     Matching = Query("match", one_of(&["prefix", "fuzzy"]));
     /// The field to sort by. A leading `-` sorts in descending order. `relevance` puts the best match first, and needs
@@ -100,7 +100,8 @@ parameters! {
     ShipmentReference = Query("shipment_reference", named("Reference"));
     /// The `next` of the previous page. Omit this parameter to start with all items.
     AfterChange = Query("after", string());
-    /// Only items with this barcode.
+    /// Only items with this barcode. If there are none and it is a product number (GTIN) with a right check digit: the
+    /// items whose barcode or SKU is that number in any spelling.
     Barcode = Query("barcode", named("Identifier"));
     /// Only the variants of these products. Repeat the parameter for up to 200 products. Pages for several products are
     /// not cached.

@@ -57,9 +57,8 @@ async fn list(call: Call) -> Handled {
     if let Some(code) = call.query("location") {
         return at_location::list(&call, query, code).await;
     }
-    let sort = query.sort;
     let is_cached = !query.owed && !query.promised && query.products.is_none();
-    let scope = ReadScope::Items(query);
+    let scope = ReadScope::Items(query.clone());
     if is_cached && let Some(cached) = call.backend.cached(&scope, call.read_options()?, call.deadline()) {
         return cached.await;
     }
@@ -69,7 +68,7 @@ async fn list(call: Call) -> Handled {
     if with_stock && items.iter().any(|item| item.stock.is_none()) {
         return Err(upgrade_required().into());
     }
-    call.page_response(origin, items.len(), move |revision| items::page(&items, sort, more, revision)).await
+    call.page_response(origin, items.len(), move |revision| items::page(&items, &query, more, revision)).await
 }
 
 fn parse_query(call: &Call) -> Result<ItemQuery, Problem> {
@@ -139,7 +138,7 @@ async fn get(call: Call) -> Handled {
     request_body(content = NewItem, example = json!({
         "item_number": 8, "title": "Paxos Made Live", "topic": "Consensus", "cost": 40, "quantity": 3, "per_customer": 2,
         "sku": "PAXOS-PB", "barcode": "0012345678905", "product": "paxos", "options": {"Binding": "Paperback"},
-        "source_id": "4711", "attributes": {"vendor": "Ada"}, "tracked": true, "requires_shipping": true, "on_sale": true,
+        "source_id": "4711", "attributes": {"vendor": "Ada"}, "tracked": true, "requires_shipping": true, "fee": false, "on_sale": true,
         "opens_at": "2030-12-01T09:00:00Z", "locations": [{"location": "berlin", "quantity": 2}], "parts": null,
         "without_withdrawn": false,
     })),
@@ -161,7 +160,7 @@ async fn add(mut call: Call) -> Handled {
     request_body(content = ImportBatch, example = json!({"existing": "update", "items": [{
         "item_number": 101, "title": "Chains", "topic": "Replication", "cost": 15, "quantity": 5, "per_customer": 2,
         "sku": "CHAINS-PB", "barcode": "0012345678912", "product": "chains", "options": {"Binding": "Paperback"},
-        "source_id": "4712", "attributes": {"vendor": "Ada"}, "tracked": true, "requires_shipping": true, "on_sale": true, "opens_at": null,
+        "source_id": "4712", "attributes": {"vendor": "Ada"}, "tracked": true, "requires_shipping": true, "fee": false, "on_sale": true, "opens_at": null,
         "locations": [{"location": "berlin", "quantity": 2}], "parts": null, "if_unchanged": null, "without_withdrawn": false,
     }]})),
     responses((status = 200, description = "All rows were applied, at one revision.", body = Imported)),
@@ -189,7 +188,7 @@ async fn import(mut call: Call) -> Handled {
     request_body(content = ItemChange, example = json!({
         "title": "Paxos Made Simple", "topic": "Consensus", "cost": 25, "add_quantity": -1, "per_customer": 40,
         "sku": "PAXOS-HC", "barcode": null, "product": "paxos", "options": {"Binding": "Hardcover"},
-        "source_id": "4713", "attributes": {"vendor": "Ada", "image": null}, "tracked": true, "requires_shipping": true, "on_sale": true,
+        "source_id": "4713", "attributes": {"vendor": "Ada", "image": null}, "tracked": true, "requires_shipping": true, "fee": false, "on_sale": true,
         "opens_at": null, "reason": "Water damage", "if_unchanged": {"barcode": null}, "location": "main",
         "promised": false, "arrived": null, "accept_shortage": false, "parts": null,
     })),

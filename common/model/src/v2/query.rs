@@ -105,7 +105,7 @@ record! {
         with_stock: bool = (tag 1, level 6),
         /// Only the item with this SKU.
         sku: Option<String> = (tag 2, level 6),
-        /// Only items with this barcode.
+        /// Only items with this barcode or, if there are none, with another spelling of its product number.
         barcode: Option<String> = (tag 3, level 6),
         /// Only the variants of this product.
         product: Option<String> = (tag 4, level 6),
@@ -122,8 +122,8 @@ record! {
         skus: Option<Vec<Arc<str>>> = (tag 9, level 7),
         /// Omits the attributes from the items' profiles.
         without_attributes: bool = (tag 10, level 7),
-        /// Makes the search for `words` tolerate other spellings, and also search the topic, SKU, barcode, vendor, tags
-        /// and options.
+        /// Makes the search for `words` tolerate other spellings, and also search the topic, SKU, barcode, options and
+        /// short attributes.
         fuzzy: bool = (tag 11, level 7),
         /// The sort order of the list; `None` sorts by item number. If this is set, `after` is the last item of the
         /// previous page.

@@ -72,7 +72,10 @@ async fn start(name: &str, items: u64, programs: Option<std::path::PathBuf>) -> 
         json!({
             "item_number": item, "title": format!("{material} {kind} {} {}, {} ml", word(item, 1), word(item, 2), size(item)),
             "topic": format!("Topic {}", random(item, 6) % 100), "cost": random(item, 7) % 100_000, "quantity": random(item, 8) % 50,
-            "sku": format!("ART-{item:07}"), "barcode": format!("4{item:012}"), "attributes": {"vendor": word(item % 2000, 9), "tags": format!("{}, {}", word(item, 11), word(item, 12))},
+            "sku": format!("ART-{item:07}"), "barcode": format!("4{item:012}"), "attributes": {
+                "vendor": word(item % 2000, 9), "tags": format!("{}, {}", word(item, 11), word(item, 12)),
+                "author": format!("{} {}", word(item, 13), word(item, 14)),
+            },
         })
     };
     for first in (2..=items).step_by(MAX_IMPORT) {
@@ -93,8 +96,13 @@ pub async fn run(settings: &Settings, driver: &Driver, report: &mut Report) -> a
     }
     let store = start("fuzzy", settings.items, None).await?;
     let memory = bytes_after_restart(&store).await? / 1e6;
-    let figure =
-        Figure::new("fuzzy", "a replica with SKUs, barcodes, vendors and tags, after a restart", &at, "MB", [memory]);
+    let figure = Figure::new(
+        "fuzzy",
+        "a replica with SKUs, barcodes, vendors, tags and authors, after a restart",
+        &at,
+        "MB",
+        [memory],
+    );
     report.add(match baseline {
         Some(baseline) => figure.beside("the baseline", [baseline], Some(Bound::AtMost(1.1))),
         None => figure,

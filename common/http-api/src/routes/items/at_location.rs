@@ -29,9 +29,8 @@ pub(super) async fn narrow(call: &Call, query: &mut ItemQuery, code: &str) -> Re
 
 pub(super) async fn list(call: &Call, mut query: ItemQuery, code: &str) -> Handled {
     let code = narrow(call, &mut query, code).await?;
-    let sort = query.sort;
     let with_stock = std::mem::replace(&mut query.with_stock, true);
-    let Read { data: Data::Items { items, more }, origin } = call.read(ReadScope::Items(query)).await? else {
+    let Read { data: Data::Items { items, more }, origin } = call.read(ReadScope::Items(query.clone())).await? else {
         return Err(Refused::unexpected_data());
     };
     if items.iter().any(|item| item.stock.is_none()) {
@@ -58,7 +57,7 @@ pub(super) async fn list(call: &Call, mut query: ItemQuery, code: &str) -> Handl
         details
     };
     call.page_response(origin, items.len(), move |revision| {
-        items::page(&items.into_iter().map(narrowed).collect::<Vec<_>>(), sort, more, revision)
+        items::page(&items.into_iter().map(narrowed).collect::<Vec<_>>(), &query, more, revision)
     })
     .await
 }
