@@ -2,7 +2,10 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use catalog_model::v2;
+use catalog_model::{
+    barcodes::{self, Key},
+    v2,
+};
 use http_api::json::{Item, LocationStock};
 use item_files::{Entry, StoredItem, loose_key};
 
@@ -49,7 +52,8 @@ pub struct Keys<'a> {
     numbers: HashSet<u64>,
     source_ids: HashSet<&'a str>,
     skus: HashSet<String>,
-    barcodes: HashSet<&'a str>,
+    /// The keys that the entries' [codes](Entry::code) ask for.
+    codes: HashSet<Key<'a>>,
     has_kits: bool,
 }
 
@@ -64,7 +68,7 @@ impl<'a> Keys<'a> {
                 .flatten()
                 .collect(),
             skus: entries.iter().filter_map(Entry::sku).map(loose_key).collect(),
-            barcodes: entries.iter().filter_map(Entry::barcode).collect(),
+            codes: entries.iter().filter_map(Entry::code).flat_map(barcodes::wanted_keys).flatten().collect(),
             has_kits: entries.iter().any(Entry::is_kit),
         };
         for part in entries.iter().flat_map(|entry| entry.parts.iter().flatten()) {
@@ -79,7 +83,7 @@ impl<'a> Keys<'a> {
     /// The item numbers in ascending order, if the file has no other keys. Its items can then be read by number.
     pub fn only_numbers(&self) -> Option<Vec<u64>> {
         let has_others =
-            self.has_kits || !self.source_ids.is_empty() || !self.skus.is_empty() || !self.barcodes.is_empty();
+            self.has_kits || !self.source_ids.is_empty() || !self.skus.is_empty() || !self.codes.is_empty();
         let mut numbers: Vec<_> = self.numbers.iter().copied().collect();
         numbers.sort_unstable();
         (!has_others).then_some(numbers)
@@ -93,7 +97,8 @@ impl<'a> Keys<'a> {
                 || self.has_kits && !item.parts.is_empty()
                 || item.source_id.as_deref().is_some_and(|id| self.source_ids.contains(id))
                 || item.sku.as_deref().is_some_and(|sku| self.skus.contains(&loose_key(sku)))
-                || item.barcode.as_deref().is_some_and(|barcode| self.barcodes.contains(barcode))
+                || barcodes::stored_keys(item.barcode.as_deref(), item.sku.as_deref())
+                    .any(|key| self.codes.contains(&key))
         };
         items.into_iter().filter(is_related).map(stored)
     }

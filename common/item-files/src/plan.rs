@@ -2,6 +2,7 @@
 //! stock to set.
 
 mod broken_kits;
+mod codes;
 mod counts;
 mod debts;
 mod delivery;
@@ -73,8 +74,8 @@ pub struct Plan<'a> {
 
 impl<'a> Plan<'a> {
     /// Plans the import of `file`. `store` must contain at least the items that share an item number, a source id or
-    /// the [`loose_key`] of a SKU with an entry. If the file has kits, `store` must also contain their parts and all
-    /// other kits.
+    /// the [`loose_key`] of a SKU with an entry. It must also contain the items that the entries' codes mean and, if
+    /// the file has kits, their parts and all other kits.
     pub fn new(mut file: Entries, store: &'a [StoredItem]) -> Result<Self, Faults> {
         let index = keys::Index::of(store);
         let mut plan = Self { bad_rows: std::mem::take(&mut file.bad_rows), ..Self::default() };

@@ -94,6 +94,29 @@ fn a_delivery_is_matched_by_barcode_and_refuses_what_is_unclear() {
 }
 
 #[test]
+fn deliveries_and_counts_find_a_barcode_in_any_spelling() {
+    let store = stocked_store();
+    run(&store, "change 1 --barcode 978-3-16-148410-0").expect(0);
+    run(&store, "change 2 --sku 042100005264").expect(0);
+    run(&store, "change 3 --barcode 77").expect(0);
+    deliver(&store, "barcode,qty\n9783161484100,5\n316148410X,1\n0042100005264,2\n", &[]).expect(0);
+    deliver(&store, "SKU,Qty\n04252614,1\n", &[]).expect(0);
+    deliver(&store, "SKU,Qty\n77,1\n", &[]).expect(1).says("no item has the key \"77\"");
+    assert_eq!(stock(&store), [46, 13, 1]);
+
+    let count = |file: &str| ctl_with_input(&store, &["import", "-", "--stock", "set"], file);
+    count("barcode,qty\n978316148410051299,45\n00042100005264,12\n77,2\n").expect(0);
+    assert_eq!(stock(&store), [45, 12, 2]);
+
+    run(&store, "change 3 --barcode 3-16-148410-X").expect(0);
+    let shared = "barcode,qty\n9783161484100,5\n";
+    deliver(&store, shared, &[]).expect(1).says("several items have the barcode");
+    count(shared).expect(1).says("several items have the barcode");
+    deliver(&store, "barcode,qty\n3-16-148410-X,5\n", &[]).expect(0);
+    assert_eq!(stock(&store), [45, 12, 7]);
+}
+
+#[test]
 fn a_delivery_asks_for_its_location_and_about_promised_units() {
     let store = stocked_store();
     run(&store, "shop --shipments on").expect(0);

@@ -76,6 +76,12 @@ impl Entry {
         self.profile.barcode.as_ref()?.as_deref()
     }
 
+    /// The text that is looked up like a scan: the barcode, or else a SKU that is a product number. Other SKUs are not,
+    /// because a supplier's code may equal a short barcode by chance.
+    pub fn code(&self) -> Option<&str> {
+        self.barcode().or_else(|| self.sku().filter(|sku| catalog_model::barcodes::is_product_number(sku)))
+    }
+
     /// Whether the file lists parts for the item, which makes it a kit.
     pub fn is_kit(&self) -> bool {
         self.parts.as_ref().is_some_and(|parts| !parts.is_empty())

@@ -102,7 +102,8 @@ impl<'a> Reader<'a> {
         if mapping.is_partial() {
             // The title only shows whether the row is about the item with its key, so its errors do not matter.
             entry.title = self.title(variant, &entry).unwrap_or_default();
-            if mapping.is_delivery {
+            // Variants may share a barcode, so a count uses it only as the row's key, and never for an unknown SKU.
+            if mapping.is_delivery || entry.sku() == Some(mapping.text(line, Field::Barcode)) {
                 self.read_barcode(line, &mut entry);
             }
             if entry.cost.is_none() && entry.on_hand.is_none() {

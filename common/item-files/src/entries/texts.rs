@@ -3,7 +3,7 @@
 use std::{borrow::Cow, sync::Arc};
 
 use catalog_model::{
-    MAX_TITLE, MAX_TOPIC,
+    MAX_TITLE, MAX_TOPIC, barcodes,
     v2::{MAX_IDENTIFIER, NamedTexts},
 };
 use quick_xml::escape::unescape;
@@ -147,8 +147,9 @@ impl Reader<'_> {
                 self.notes.add("barcodes that a spreadsheet has damaged or that are too long, left out", line.number);
             }
         }
-        let digits = |cell: &Cell| cell.text().trim_start_matches(['\'', '0']).to_owned();
-        if cells.any(|other| first.map(digits) != Some(digits(other))) {
+        let text = first.map_or("", Cell::text);
+        let keys = |text| barcodes::stored_keys(Some(text), None);
+        if cells.any(|other| !keys(other.text()).any(|key| keys(text).any(|own| own == key))) {
             self.notes.warn("rows with a second barcode, which is left out because an item has one", line.number);
         }
     }

@@ -1,12 +1,13 @@
 //! Plans a delivery: the units of each row are added to an existing item, and nothing else changes.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use catalog_model::{MAX_NUMBER, v2::LocationCode};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{
     Plan,
+    codes::Codes,
     keys::{Claims, Index},
 };
 use crate::{
@@ -46,36 +47,25 @@ fn parts(entry: &Entry) -> impl Iterator<Item = (Option<LocationCode>, u64)> {
 }
 
 impl<'a> Plan<'a> {
-    /// Plans a delivery. `store` must contain the items that [`Plan::new`] needs, and also the items that have the
-    /// barcode of an entry.
+    /// Plans a delivery. `store` must contain the items that [`Plan::new`] needs.
     pub fn of_delivery(file: Entries, store: &'a [StoredItem]) -> Result<Self, Faults> {
         file.no_destination.map_or(Ok(()), Err)?;
         let mut plan = Self { bad_rows: file.bad_rows, ..Self::default() };
         let mut notes = Notes::default();
         let index = Index::of(store);
         let claims = Claims::of(file.entries.iter());
-        let mut barcodes = HashMap::<_, Vec<_>>::new();
-        for (barcode, item) in store.iter().filter_map(|item| Some((item.profile.barcode.as_deref()?, item))) {
-            barcodes.entry(barcode).or_default().push(item);
-        }
+        let codes = Codes::of(store);
         let by_barcode = |entry: &Entry| {
-            let key = shown(entry.key().map(|(_, key)| key).as_deref().or(entry.barcode()).unwrap_or_default());
-            match entry.barcode().and_then(|barcode| barcodes.get(barcode)).map(Vec::as_slice) {
-                Some([item]) => Ok(*item),
-                Some(_) => {
-                    Err(format!("several items have the barcode of \"{key}\": give the row your own SKU").into())
-                }
-                None => {
-                    Err(format!("no item has the key \"{key}\": add the product first, or give the row your own SKU")
-                        .into())
-                }
-            }
+            codes.find(entry)?.ok_or_else(|| {
+                let key = shown(entry.key().map(|(_, key)| key).as_deref().or(entry.barcode()).unwrap_or_default());
+                format!("no item has the key \"{key}\": add the product first, or give the row your own SKU").into()
+            })
         };
         // Check a matched item against the row's barcode, because a supplier's code may equal one of the store's keys
         // by chance.
         let confirm = |entry: &Entry, item: &'a StoredItem| {
-            let owners = entry.barcode().and_then(|barcode| barcodes.get(barcode));
-            let Some([other, ..]) = owners.filter(|owners| !owners.contains(&item)).map(Vec::as_slice) else {
+            let owners = entry.barcode().map(|barcode| codes.all(barcode)).unwrap_or_default();
+            let Some(other) = owners.first().filter(|_| !owners.contains(&item)) else {
                 return Ok(item);
             };
             let title = shown(&item.title);

@@ -2,13 +2,14 @@
 //! have.
 
 use std::{
+    cell::LazyCell,
     collections::{HashMap, HashSet},
     sync::Arc,
 };
 
 use catalog_model::v2::ProfilePatch;
 
-use super::{Plan, Step, unchanged};
+use super::{Plan, Step, codes::Codes, unchanged};
 use crate::{
     BadRows, Entry, Faults, Remedy, StoredItem,
     entries::values::is_blank,
@@ -19,6 +20,7 @@ use crate::{
 pub(super) type Matched<'a> = (Entry, Option<&'a StoredItem>);
 
 pub(super) struct Index<'a> {
+    store: &'a [StoredItem],
     numbers: HashMap<u64, &'a StoredItem>,
     source_ids: HashMap<&'a str, &'a StoredItem>,
     skus: HashMap<&'a str, &'a StoredItem>,
@@ -73,6 +75,7 @@ impl<'a> Index<'a> {
             similar_skus.entry(loose_key(sku)).or_default().push(item);
         }
         Self {
+            store,
             similar_skus,
             numbers: store.iter().map(|item| (item.item_number, item)).collect(),
             source_ids: store.iter().filter_map(|item| Some((item.profile.source_id.as_deref()?, item))).collect(),
@@ -91,8 +94,16 @@ impl<'a> Index<'a> {
         let mut lines = HashMap::new();
         let mut rows = Vec::with_capacity(entries.len());
         let claims = Claims::of(entries.iter().chain(skipped));
+        let codes = LazyCell::new(|| Codes::of(self.store));
         for mut entry in entries {
-            let item = self.find(&entry, &claims, is_partial);
+            let mut item = self.find(&entry, &claims, is_partial);
+            if is_partial && matches!(item, Ok(None)) && entry.item_number.is_none() && entry.source_id().is_none() {
+                item = codes.find(&entry);
+                if let Ok(Some(item)) = item {
+                    // The row's key was a barcode, so it is no sign of another item that the SKUs differ.
+                    entry.profile.sku = Some(item.profile.sku.clone());
+                }
+            }
             match (&item, entry.sku()) {
                 (Ok(Some(item)), Some(sku)) if entry.item_number.is_none() && is_padded(item, sku) => {
                     notes.add("rows that were matched although the store's SKU has spaces around it", entry.line);
