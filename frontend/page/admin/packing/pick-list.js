@@ -3,6 +3,7 @@
 import { count, h, isolated, many } from "../../shared/dom.js";
 import { shopName } from "../../shared/settings.js";
 import { dateTime } from "../ui/format.js";
+import { itemDetails } from "../ui/item-details.js";
 import { loadLocations, locationName } from "../store/locations.js";
 import { orderName, unitsIn, waitingAt } from "../orders/purchases.js";
 import { link } from "../ui/widgets.js";
@@ -16,7 +17,7 @@ import { describeScope, itemsOf, oldestToShip, scopeOf, withUnmatchedLines } fro
 /**
  * A row of the pick list. `quantity` counts only the units that are on the shelf.
  * @typedef {import("../../shared/variants.js").Named & {location?: string, quantity: number, missing?: number,
- * shortage?: string, needs: Need[]}} Pick
+ * shortage?: string, details?: string[], needs: Need[]}} Pick
  */
 
 const MAX_ORDERS = 5000;
@@ -31,6 +32,10 @@ const { compare } = new Intl.Collator("en", { numeric: true });
 function picksOf(orders, shelves, only) {
   /** @type {Map<string, Pick & {missing: number}>} */
   const picks = new Map();
+  const items = [...shelves.items.values()];
+  // The barcode also tells an item from another edition that is on the shelf, but not on this list.
+  const detailsOf = (/** @type {import("../types.js").Item | undefined} */ item) =>
+    item && [...itemDetails(item, items.filter(({ title }) => title === item.title)), ...(item.barcode && item.barcode !== item.sku ? [item.barcode] : [])];
   for (const order of orders) {
     for (const location of sourcesOf(order, only)) {
       const parcel = shelves.pack(order, location);
@@ -38,7 +43,7 @@ function picksOf(orders, shelves, only) {
         // Prefer the item's current title and SKU, which match the shelf. Use the order's only for a withdrawn item.
         const { title, sku, options } = shelves.items.get(item_number) ?? lineOf(order, item_number);
         const key = `${item_number} ${location}`;
-        const pick = picks.get(key) ?? { title, sku, options, location, quantity: 0, missing: 0, needs: [] };
+        const pick = picks.get(key) ?? { title, sku, options, details: detailsOf(shelves.items.get(item_number)), location, quantity: 0, missing: 0, needs: [] };
         const missing = quantity - unitsIn(parcel.lines, item_number);
         pick.quantity += quantity - missing;
         pick.missing += missing;
@@ -79,6 +84,7 @@ const describeNeed = ({ order, quantity, missing }) => `${orderName(order)} × $
 const COLUMNS = [
   ["Item", (pick) => [
     ...itemCell(pick),
+    Boolean(pick.details?.length) && h("div", { class: "options" }, pick.details?.map(isolated).join(" · ")),
     Boolean(pick.missing) && h("div", { class: "missing" }, `${count(pick.missing ?? 0)} more ${pick.shortage}`),
     h("div", { class: "needs", "data-long": pick.needs.length > MAX_UNBROKEN_NEEDS }, "For",
       pick.needs.flatMap((need, index) => [" ", h("span", {}, describeNeed(need), index < pick.needs.length - 1 && ",")])),
@@ -97,7 +103,7 @@ export function pickListPage(page) {
       loadLocations(true, signal), oldestToShip(scope, MAX_ORDERS, signal), withUnmatchedLines(scope, signal),
     ]);
     if (orders.length + unmatched.length === 0) return { sheets: [], remarks: [`No orders to ship${describeScope(scope, locations)}.`] };
-    const shelves = new Shelves(await itemsOf(orders, signal));
+    const shelves = new Shelves(await itemsOf(orders, signal, true));
     const picks = picksOf(orders, shelves, scope.location);
     const units = picks.reduce((sum, pick) => sum + pick.quantity, 0);
     const missing = picks.reduce((sum, pick) => sum + (pick.missing ?? 0), 0);

@@ -86,14 +86,14 @@ export async function withUnmatchedLines({ channel, item }, signal) {
 
 /**
  * Reads the items, with their stock, that the orders still have to ship.
- * @type {(orders: Order[], signal: AbortSignal) => Promise<import("../types.js").Item[]>}
+ * @type {(orders: Order[], signal: AbortSignal, withAttributes?: boolean) => Promise<import("../types.js").Item[]>}
  */
-export async function itemsOf(orders, signal) {
+export async function itemsOf(orders, signal, withAttributes = false) {
   const all = [...new Set(orders.flatMap((order) => dueAt(order).map(({ item_number }) => item_number)))];
   const items = [];
   for (let start = 0; start < all.length; start += ITEMS_PER_REQUEST) {
     const numbers = all.slice(start, start + ITEMS_PER_REQUEST).join(",");
-    items.push(...(await getItems({ numbers, attributes: "false", limit: ITEMS_PER_REQUEST }, signal)).rows);
+    items.push(...(await getItems({ numbers, attributes: String(withAttributes), limit: ITEMS_PER_REQUEST }, signal)).rows);
   }
   return items;
 }

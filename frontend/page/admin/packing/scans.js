@@ -24,13 +24,13 @@ async function ordersWith(code, signal) {
  * Looks up a scanned code as an order number, an item code and a used tracking number. For a new shipping label, all
  * three lists are empty.
  * @type {(code: string, signal: AbortSignal) => Promise<{orders: Order[], items: import("../types.js").Item[],
- *   labelled: Order[]}>}
+ *   labelled: Order[], isProductNumber: boolean}>}
  */
 export async function identify(code, signal) {
-  const [orders, { items }, { rows: labelled }] = await Promise.all([
+  const [orders, { items, isProductNumber }, { rows: labelled }] = await Promise.all([
     ordersWith(code, signal),
     findByCode(code),
     getRows("orders", { shipment_reference: code, limit: 1 }, signal),
   ]);
-  return { orders, items, labelled };
+  return { orders, items, labelled, isProductNumber };
 }

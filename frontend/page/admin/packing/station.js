@@ -7,6 +7,7 @@ import { count, h, many, setAttr, setText } from "../../shared/dom.js";
 import { fullTitle } from "../../shared/variants.js";
 import { Invalid, invalid } from "../ui/fields.js";
 import { isolateQuoted } from "../ui/format.js";
+import { choiceName } from "../ui/item-details.js";
 import { Panel } from "../store/live.js";
 import { loadLocations } from "../store/locations.js";
 import { orderName, unitsIn } from "../orders/purchases.js";
@@ -17,7 +18,6 @@ import { actions, address, button, link, titleBar, toast } from "../ui/widgets.j
 import { Unconfirmed, send } from "../store/writes.js";
 import { ParcelForm } from "./parcel-form.js";
 import { dueAt, packingState, sourcesOf } from "./parcels.js";
-import { isProductCode } from "./product-codes.js";
 import { describeScope, itemsOf, oldestToPack, scopeOf, skipsWaiting } from "./queue.js";
 import { ScanField } from "./scan-field.js";
 import { identify } from "./scans.js";
@@ -235,7 +235,7 @@ export class Station {
       this.#label = "";
       return this.#say("");
     }
-    const { orders, items, labelled } = await identify(code, this.page.signal).catch((error) => {
+    const { orders, items, labelled, isProductNumber } = await identify(code, this.page.signal).catch((error) => {
       // The code may have been another order's packing slip, so the next label must not ship the open order.
       if (this.#form) this.#form.isInHand = false;
       throw error instanceof Problem ? new Invalid(`${error.message} Scan “${code}” again.`) : error;
@@ -244,18 +244,22 @@ export class Station {
     if (labelled.length) invalid(`The tracking number “${code}” is already on order ${orderName(labelled[0])}, so it was not used again.`);
     const form = this.#form;
     if (!form?.hasUnits) invalid(`No order has the number “${code}”.`);
-    if (items.length) return this.#tick(form, items);
-    if (!isProductCode(code)) return this.#takeLabel(form, code, screen);
+    if (items.length > 1 && items.some((item) => form.ticks.includes(item))) {
+      const answers = items.map((item) => /** @type {[string, () => void]} */ ([choiceName(item, items), () => this.#tick(form, item)]));
+      return this.#ask(`${count(items.length)} items have the code “${code}”. Which is this?`, answers);
+    }
+    if (items.length) return this.#tick(form, items[0]);
+    if (!isProductNumber) return this.#takeLabel(form, code, screen);
     return this.#ask(`“${code}” looks like a product’s barcode, but no item has it. Nothing was shipped.`, [
       ["It is a product", () => this.#say("Check that it belongs in this parcel. It is not ticked off.")],
       ["It is the tracking number", () => this.#takeLabel(form, code, this.#screen())],
     ]);
   }
 
-  /** @type {(form: ParcelForm, items: import("../types.js").Item[]) => void} */
-  #tick(form, items) {
+  /** @type {(form: ParcelForm, item: import("../types.js").Item) => void} */
+  #tick(form, item) {
     const entered = form.entered();
-    const item = form.ticks.add(items, entered);
+    form.ticks.add(item, entered);
     form.drawTicks();
     const scanned = unitsIn(form.ticks.units);
     const all = unitsIn(entered);

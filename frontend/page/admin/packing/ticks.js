@@ -34,21 +34,19 @@ export class Ticks {
 
   /**
    * Records a scanned unit, or the parts of a scanned kit. Throws `Invalid` if the parcel needs no more of the item.
-   * @param {Item[]} items the items that have the scanned code
+   * @param {Item} item
    * @param {Units[]} entered what is to go into the parcel
-   * @returns {Item}
    */
-  add(items, entered) {
-    const due = items.filter(({ item_number }) => this.rows.some((row) => row.item_number === item_number));
-    if (due.length === 0) invalid(`“${fullTitle(items[0])}” does not belong in this parcel.`);
-    const room = without(entered, this.units);
-    for (const item of due) {
-      const units = this.#unitsOf(item.item_number);
-      if (units.length === 0 || without(units, room).length > 0) continue;
-      this.#scans.push({ number: item.item_number, units });
-      return item;
-    }
-    return invalid(this.#whyNoRoom(due[0], entered));
+  add(item, entered) {
+    if (!this.includes(item)) invalid(`“${fullTitle(item)}” does not belong in this parcel.`);
+    const units = this.#unitsOf(item.item_number);
+    if (units.length === 0 || without(units, without(entered, this.units)).length > 0) invalid(this.#whyNoRoom(item, entered));
+    this.#scans.push({ number: item.item_number, units });
+  }
+
+  /** @type {(item: Item) => boolean} */
+  includes({ item_number }) {
+    return this.rows.some((row) => row.item_number === item_number);
   }
 
   /**

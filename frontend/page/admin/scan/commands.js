@@ -41,6 +41,7 @@ export function commandSheet(page) {
       group("The list", [["undo", "Undo the last scan"], ["save", "Save"]]),
       group("Answers to a question", Array.from({ length: ANSWERS }, (_, index) => [String(index + 1), `Answer ${index + 1}`])),
       locations.length > 0 && group("Locations", locations.map(({ code, name }) => [`at.${code}`, name])),
+      locations.length > 0 && group("Destinations of a transfer", locations.map(({ code, name }) => [`to.${code}`, `To ${name}`])),
     ];
   }, 30_000);
   return [h("div", { class: "stack command-sheet" },

@@ -3,12 +3,14 @@
 //! moment. If the run turns out to be a scan, the control is restored, and its listeners never hear of the keys.
 
 import { deliver } from "./routing.js";
+import { isSeparator } from "./separators.js";
 import { PAUSE_MS, SCANNER_GAP_MS, pace, scannedKeys } from "./timing.js";
 
 /** @typedef {HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement} Control */
 /** @typedef {{control: Control, value: string, start: number | null, end: number | null}} Snapshot */
 /**
- * One character. `before` has the controls that it may have changed: a page can move the focus while a key is down.
+ * One character, or "" for a key of a GS1 separator. `before` has the controls that it may have changed: a page can
+ * move the focus while a key is down.
  * @typedef {{key: string, at: number, target: Element, before: Snapshot[]}} Stroke
  */
 
@@ -81,9 +83,11 @@ function undo(scan) {
   for (const control of notified) held.push({ control, type: "input" }, { control, type: "change" });
 }
 
-/** @type {(event: KeyboardEvent, target: Element) => void} */
-function addStroke(event, target) {
-  const { key, timeStamp } = event;
+const hasScannerPace = () => pace(strokes.map(({ at }) => at)) <= SCANNER_GAP_MS;
+
+/** @type {(event: KeyboardEvent, target: Element, key: string) => void} */
+function addStroke(event, target, key) {
+  const { timeStamp } = event;
   if (timeStamp - (strokes.at(-1)?.at ?? -Infinity) >= PAUSE_MS) endRun();
   if (key === " ") {
     if (strokes.length === 0) return;
@@ -91,9 +95,11 @@ function addStroke(event, target) {
     const isQuick = timeStamp - strokes[strokes.length - 1].at <= HOLD_MS;
     if (isQuick && (!isControl(target) || target.matches("select, [type^=date]"))) event.preventDefault();
   }
+  // Browsers have shortcuts for a separator's keys, such as Alt+2 for the second tab.
+  if (key === "" && hasScannerPace()) event.preventDefault();
   strokes.push({ key, at: timeStamp, target, before: [] });
   clearTimeout(timer);
-  timer = window.setTimeout(release, pace(strokes.map(({ at }) => at)) <= SCANNER_GAP_MS ? PAUSE_MS : HOLD_MS);
+  timer = window.setTimeout(release, hasScannerPace() ? PAUSE_MS : HOLD_MS);
   remember(target);
 }
 
@@ -101,29 +107,32 @@ function addStroke(event, target) {
 function endCode(event, target) {
   const length = event.repeat ? 0 : scannedKeys(strokes.map(({ at }) => at), event.timeStamp);
   const scan = strokes.slice(strokes.length - length);
+  const code = scan.map(({ key }) => key).join("");
   const isSuffix = event.timeStamp - scannedAt < SUFFIX_MS;
   const isToken = target instanceof HTMLInputElement && target.type === "password" && TOKEN.test(target.value);
-  if ((length === 0 && !isSuffix) || isToken) return endRun();
+  if ((!code && !isSuffix) || isToken) return endRun();
   event.preventDefault();
   event.stopImmediatePropagation();
   if (isSuffix) return;
   undo(scan);
   endRun();
   scannedAt = event.timeStamp;
-  deliver(scan.map(({ key }) => key).join("").trim(), scan[0].target);
+  deliver(code.trim(), scan[0].target);
 }
 
 /** @param {KeyboardEvent} event */
 function onKey(event) {
   // Autofill sends key events without a key.
   const { key = "", target } = event;
+  const separates = isSeparator(event);
   if (MODIFIERS.includes(key)) return;
   if (document.body.dataset.view !== "admin" || event.isComposing || !(target instanceof Element)) return endRun();
   if (key === "Enter" || key === "Tab") return endCode(event, target);
+  // The separator is left out of the code, because a field for a tracking number or a barcode could not show it.
+  if (separates && !event.repeat) return addStroke(event, target, "");
   const isShortcut = (event.ctrlKey || event.metaKey || event.altKey) && !event.getModifierState("AltGraph");
-  if ([...key].length === 1 && !isShortcut && !event.repeat) return addStroke(event, target);
-  // Scanners send the separator in a GS1 code as Ctrl+].
-  if (!(timer && event.ctrlKey && key === "]")) endRun();
+  if ([...key].length === 1 && !isShortcut && !event.repeat) return addStroke(event, target, key);
+  endRun();
 }
 
 /** @param {Event} event */

@@ -3,7 +3,7 @@
 import { partsText } from "../../shared/sold.js";
 import { fullTitle } from "../../shared/variants.js";
 import { may } from "../store/access.js";
-import { distinct, getItems, numberIn, queriesFor } from "../ui/item-search.js";
+import { getItems, lookUpCode, numberIn } from "../ui/item-search.js";
 import { Problem, get, getLatestStock, unlessMissing } from "../store/requests.js";
 import { recorded } from "./units.js";
 
@@ -33,17 +33,20 @@ async function hidden(name) {
 }
 
 /**
- * Finds the items whose SKU, barcode or number (written like "#12") equals `code`.
- * @type {(code: string) => Promise<Found>}
+ * Finds the items that a scanned or typed code means. If there are several, the user must choose.
+ * @type {(code: string) => Promise<import("../ui/item-search.js").Coded>}
  */
 export async function findByCode(code) {
   try {
-    const found = await Promise.all(queriesFor(code).map(list));
-    const items = distinct(found.flatMap((one) => one.items));
-    return { items: items.length ? items : await hidden(numberIn(code) ?? `sku:${encodeURIComponent(code)}`), revision: found[0].revision };
+    // The attributes tell several matches apart.
+    const found = await lookUpCode(code, { ...LATEST, attributes: "true" });
+    if (found.items.some(({ sku, barcode, item_number }) => [sku, barcode, `#${item_number}`].includes(code))) return found;
+    // A hidden item's exact SKU wins over another item's spelling.
+    const items = await hidden(numberIn(code) ?? `sku:${encodeURIComponent(code)}`);
+    return items.length ? { ...found, items } : found;
   } catch (error) {
     // If the store rejects the code as invalid, such as the long text of a QR code, then no item has that code.
-    if (error instanceof Problem && [400, 414, 422, 431].includes(error.status)) return { items: [], revision: 0 };
+    if (error instanceof Problem && [400, 414, 422, 431].includes(error.status)) return { items: [], revision: 0, isProductNumber: false };
     throw error;
   }
 }

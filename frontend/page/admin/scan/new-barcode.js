@@ -4,7 +4,8 @@ import { h, setText } from "../../shared/dom.js";
 import { fullTitle } from "../../shared/variants.js";
 import { openForm } from "../ui/dialogs.js";
 import { choiceField, inputOf, invalid, textField } from "../ui/fields.js";
-import { findItems } from "../ui/item-search.js";
+import { choiceName } from "../ui/item-details.js";
+import { suggestItems } from "../ui/item-search.js";
 import { Problem } from "../store/requests.js";
 
 /** @typedef {import("../types.js").Item} Item */
@@ -31,13 +32,13 @@ export function giveBarcode(code, onDone) {
     reading = new AbortController();
     const { signal } = reading;
     try {
-      const { rows, next } = await findItems({ q: search.read(), attributes: "false", limit: MAX_FOUND }, signal);
+      const { rows, hasMore } = await suggestItems(search.read() ?? "", MAX_FOUND, signal);
       if (signal.aborted) return;
       found = rows;
-      const options = rows.map((item) => h("option", { value: item.item_number, dir: "auto" }, `${fullTitle(item)} (${item.sku ?? `#${item.item_number}`})`));
+      const options = rows.map((item) => h("option", { value: item.item_number, dir: "auto" }, choiceName(item, rows)));
       select.replaceChildren(select.options[0], ...options);
       select.selectedIndex = rows.length === 1 ? 1 : 0;
-      setText(status, rows.length === 0 ? "No item matches. Add it under Products first." : next ? "There are more items. Type more of the title." : "");
+      setText(status, rows.length === 0 ? "No item matches. Add it under Products first." : hasMore ? "There are more items. Type more of the title." : "");
     } catch (error) {
       if (signal.aborted) return;
       if (!(error instanceof Problem)) throw error;

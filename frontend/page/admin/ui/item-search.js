@@ -8,13 +8,15 @@ import { address } from "./widgets.js";
 /** @typedef {import("../types.js").Item} Item */
 /** @typedef {import("../page-types.js").Query} Query */
 /** @typedef {{rows: Item[], next: string | null, revision?: number, total?: number, exact?: Item[]}} Items */
+/** @typedef {{items: Item[], revision: number, isProductNumber: boolean}} Coded */
+
+const defaults = () => ({ stock: true, on_sale: may("read") && "any", limit: PAGE_SIZE });
 
 /** @type {(query: Query, signal?: AbortSignal) => Promise<Items>} */
-export const getItems = (filter, signal = undefined) =>
-  getRows("items", { stock: true, on_sale: may("read") && "any", limit: PAGE_SIZE, ...filter }, signal);
+export const getItems = (filter, signal = undefined) => getRows("items", { ...defaults(), ...filter }, signal);
 
 /** @type {(items: Item[]) => Item[]} */
-export const distinct = (items) => [...new Map(items.map((item) => [item.item_number, item])).values()];
+const distinct = (items) => [...new Map(items.map((item) => [item.item_number, item])).values()];
 
 /**
  * Extracts the digits from an item number written like "#12".
@@ -23,31 +25,34 @@ export const distinct = (items) => [...new Map(items.map((item) => [item.item_nu
 export const numberIn = (text) => /^#([1-9]\d{0,15})$/.exec(text)?.[1];
 
 /**
- * Returns the barcodes to look up for a scan. Scanners send a UPC-A with or without the leading zero of its EAN-13
- * form.
- * @type {(code: string) => string[]}
+ * Finds the items that a scanned or typed code means: a SKU, a barcode, or a number written like "#12". Only the store
+ * knows the other spellings of a barcode, and whether a code is a product number.
+ * @type {(code: string, filter?: Query, signal?: AbortSignal) => Promise<Coded>}
  */
-function barcodesFor(code) {
-  if (/^\d{12}$/.test(code)) return [code, `0${code}`];
-  return /^0\d{12}$/.test(code) ? [code, code.slice(1)] : [code];
-}
-
-/**
- * Returns a query for each thing that a code can be: a SKU, a barcode, or a number written like "#12".
- * @type {(code: string) => Query[]}
- */
-export function queriesFor(code) {
+export async function lookUpCode(code, filter = {}, signal = undefined) {
   const numbers = numberIn(code);
-  return [{ sku: code }, ...barcodesFor(code).map((barcode) => ({ barcode })), ...(numbers ? [{ numbers }] : [])];
+  const read = (/** @type {Query} */ query) => get("/v1/items", { ...defaults(), ...filter, ...query }, signal);
+  const pages = await Promise.all([{ sku: code }, { barcode: code }, ...(numbers ? [{ numbers }] : [])].map(read));
+  const { revision, is_product_number } = pages[1];
+  // Only a clear "no" lets a code ship an order without a question.
+  return { items: distinct(pages.flatMap(({ items }) => items)), revision, isProductNumber: is_product_number !== false };
 }
 
+/** @type {(code: string, filter?: Query, signal?: AbortSignal) => Promise<Item[]>} */
+export const byCode = async (code, filter = {}, signal = undefined) => (await lookUpCode(code, filter, signal)).items;
+
 /**
- * Finds the items whose SKU, barcode or number (written like "#12") equals `code`.
- * @type {(code: string, filter?: Query, signal?: AbortSignal) => Promise<Item[]>}
+ * Suggests at most `limit` items for a typed text: those with that code, and then the best matches.
+ * @type {(text: string, limit: number, signal?: AbortSignal) => Promise<{rows: Item[], hasMore: boolean}>}
  */
-export async function byCode(code, filter = {}, signal = undefined) {
-  const found = await Promise.all(queriesFor(code).map((query) => getItems({ ...filter, ...query }, signal)));
-  return distinct(found.flatMap(({ rows }) => rows));
+export async function suggestItems(text, limit, signal = undefined) {
+  const [exact, { rows, next }] = await Promise.all([
+    text ? byCode(text, {}, signal) : [],
+    getItems({ limit, ...(text && { q: text, match: "fuzzy", sort: "relevance" }) }, signal),
+  ]);
+  const isNumbered = Boolean(numberIn(text)) && exact.length > 0;
+  const all = isNumbered ? exact : distinct([...exact, ...rows]);
+  return { rows: all.slice(0, limit), hasMore: all.length > limit || (!isNumbered && Boolean(next)) };
 }
 
 /**

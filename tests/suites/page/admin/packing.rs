@@ -1,5 +1,6 @@
 //! Packing: orders by the shop's own number, the packing screen, and what is printed.
 
+mod barcodes;
 mod checks;
 mod paper;
 mod station;

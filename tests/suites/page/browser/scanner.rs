@@ -27,10 +27,30 @@ impl Browser {
         sleep(PERSON_GAP).await;
     }
 
+    /// Scans a GS1 code of two parts. The separator between them is sent as `keys`, each a key with its `code`, while
+    /// the `modifiers` are down: 1 is Alt, and 2 is Ctrl.
+    pub async fn scan_with_separator(&self, parts: [&str; 2], keys: &[[&str; 2]], modifiers: u8) {
+        let mut time = self.keys_from(now(), parts[0], SCANNER_GAP).await;
+        for [key, code] in keys {
+            for kind in ["rawKeyDown", "keyUp"] {
+                let event = json!({
+                    "type": kind, "key": key, "code": code, "modifiers": modifiers, "timestamp": time.as_secs_f64(),
+                });
+                self.own("Input.dispatchKeyEvent", event).await;
+            }
+            time += SCANNER_GAP;
+        }
+        self.keys_from(time, &format!("{}\r", parts[1]), SCANNER_GAP).await;
+    }
+
     /// Each event carries its own time, as those of a device do, so a busy machine does not make a scanner look like a
     /// person.
     pub async fn keys(&self, text: &str, gap: Duration) {
-        let mut time = now();
+        self.keys_from(now(), text, gap).await;
+    }
+
+    /// Returns the time for the next key.
+    async fn keys_from(&self, mut time: Duration, text: &str, gap: Duration) -> Duration {
         for letter in text.chars() {
             let (key, code) = match letter {
                 '\r' => ("Enter".to_owned(), 13),
@@ -47,6 +67,7 @@ impl Browser {
             time += gap;
             sleep(time.saturating_sub(now())).await;
         }
+        time
     }
 
     /// Delays each response to this tab.
