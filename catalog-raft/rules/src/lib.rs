@@ -22,6 +22,7 @@ mod currencies;
 mod dense_map;
 mod entry_changes;
 mod erasure;
+mod fees;
 mod holds;
 mod idempotency;
 mod items;

@@ -40,6 +40,7 @@ impl Catalogue {
         details.stock = self.stock(details.item.item_number);
         let mut warehouse = self.selling.warehouse_stock(&self.view, details.item.item_number);
         warehouse.unsold = self.unsold_units(details.item.item_number);
+        warehouse.preorder = self.view.preorder_units(&details.item);
         details.warehouse = (warehouse != WarehouseStock::default()).then(|| Box::new(warehouse));
         self.view.with_offer(details)
     }
@@ -63,7 +64,7 @@ impl Catalogue {
     /// reason why there is none.
     pub fn hold(&self, id: OrderId, ledger: &dyn Ledger) -> io::Result<Result<HoldDetails, Absence>> {
         Ok(match self.selling.hold_or_place(id) {
-            Some(found) => found,
+            Some(found) => found.map(|hold| self.with_waiting_units(hold)),
             None => match ledger.order(id)? {
                 Some(order) => Err(extras_of(&order, ledger)?.source.absence_of_hold()),
                 None => Err(Absence::Unknown),

@@ -62,8 +62,16 @@ pub(crate) fn take_units(lines: &mut Vec<Line>, item_number: ItemNumber, most: u
 
 /// The basket lines of an order or a hold that are kits.
 pub(crate) fn kits_in(terms: Option<&Terms>) -> impl Iterator<Item = &BasketLine> {
-    let lines = terms.and_then(|terms| terms.basket.as_deref()).map_or(&[][..], |basket| &basket.lines);
-    lines.iter().filter(|line| line.is_kit())
+    basket_lines(terms).iter().filter(|line| line.is_kit())
+}
+
+/// The basket lines of an order or a hold that are fees.
+pub(crate) fn fees_in(terms: Option<&Terms>) -> impl Iterator<Item = &BasketLine> {
+    basket_lines(terms).iter().filter(|line| line.fee)
+}
+
+fn basket_lines(terms: Option<&Terms>) -> &[BasketLine] {
+    terms.and_then(|terms| terms.basket.as_deref()).map_or(&[], |basket| &basket.lines)
 }
 
 fn units_of_line(line: &BasketLine) -> Line {

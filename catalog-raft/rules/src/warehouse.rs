@@ -6,6 +6,7 @@ pub(crate) mod corrections;
 pub(crate) mod deliveries;
 pub(crate) mod location_rules;
 pub(crate) mod locations;
+mod preorders;
 pub(crate) mod quantity_update;
 pub(crate) mod shelves;
 pub(crate) mod shipment_records;

@@ -18,11 +18,13 @@ pub struct ItemField {
     pub label: &'static str,
     pub hint: &'static str,
     pub form: Form,
-    /// Whether a kit derives this field from its parts, so that it cannot be set on a kit.
+    /// Whether a kit has this field as its parts have it, so that it cannot be set on a kit.
     pub follows_parts: bool,
     /// Whether an import copies the field's column as it is. Other fields, such as keys, have their own rules in
     /// `entries`.
     pub is_plain: bool,
+    /// Whether a column with the field's name often means something else in a table that is not this store's export.
+    pub is_ambiguous: bool,
     pub access: Access,
 }
 
@@ -38,8 +40,8 @@ pub enum Form {
 pub enum Access {
     /// A text of at most `MAX_IDENTIFIER` bytes, which is absent by default.
     Text { get: fn(&Profile) -> Option<Arc<str>>, set: fn(&mut ProfilePatch, Option<Arc<str>>) },
-    /// A switch that is on by default. `when_off` describes it to the user when it is off.
-    Switch { get: fn(&Profile) -> bool, set: fn(&mut ProfilePatch, bool), when_off: &'static str },
+    /// A switch. `when_changed` describes it to the user when it does not have its default value.
+    Switch { get: fn(&Profile) -> bool, set: fn(&mut ProfilePatch, bool), when_changed: &'static str },
 }
 
 const PLAIN: ItemField = ItemField {
@@ -51,6 +53,7 @@ const PLAIN: ItemField = ItemField {
     form: Form::Always,
     follows_parts: false,
     is_plain: true,
+    is_ambiguous: false,
     access: Access::Text { get: |_| None, set: |_, _| () },
 };
 
@@ -104,7 +107,7 @@ pub const ITEM_FIELDS: &[ItemField] = &[
         access: Access::Switch {
             get: |item| !item.off_sale,
             set: |patch, to| patch.on_sale = Some(to),
-            when_off: "no",
+            when_changed: "no",
         },
         ..PLAIN
     },
@@ -119,7 +122,7 @@ pub const ITEM_FIELDS: &[ItemField] = &[
         access: Access::Switch {
             get: |item| !item.untracked,
             set: |patch, to| patch.tracked = Some(to),
-            when_off: "no: it never runs out",
+            when_changed: "no: it never runs out",
         },
         ..PLAIN
     },
@@ -134,8 +137,19 @@ pub const ITEM_FIELDS: &[ItemField] = &[
         access: Access::Switch {
             get: |item| !item.no_shipping,
             set: |patch, to| patch.requires_shipping = Some(to),
-            when_off: "not required",
+            when_changed: "not required",
         },
+        ..PLAIN
+    },
+    ItemField {
+        name: "fee",
+        help: "Whether the item is a fee, such as postage, and not goods. A fee is untracked, and needs no shipping",
+        term: "fee",
+        label: "Fee",
+        hint: "For postage or a tip. A fee has no stock, needs no shipping, and counts as money but not as units.",
+        follows_parts: true,
+        is_ambiguous: true,
+        access: Access::Switch { get: |item| item.fee, set: |patch, to| patch.fee = Some(to), when_changed: "yes" },
         ..PLAIN
     },
 ];
@@ -146,12 +160,18 @@ pub fn plain_fields() -> impl Iterator<Item = &'static ItemField> {
 }
 
 impl ItemField {
-    /// The field's value for display: its text, or `when_off` for a switch that is off. `None` if it has its default
-    /// value.
+    /// Whether the field is a switch that is on in a new item.
+    pub fn is_on_by_default(&self) -> bool {
+        matches!(self.access, Access::Switch { get, .. } if get(&Profile::default()))
+    }
+
+    /// The field's value for display: its text, or a switch's `when_changed`. `None` if it has its default value.
     pub fn describe(&self, profile: &Profile) -> Option<Arc<str>> {
         match self.access {
             Access::Text { get, .. } => get(profile),
-            Access::Switch { get, when_off, .. } => (!get(profile)).then(|| when_off.into()),
+            Access::Switch { get, when_changed, .. } => {
+                (get(profile) != self.is_on_by_default()).then(|| when_changed.into())
+            }
         }
     }
 

@@ -41,7 +41,7 @@ pub use self::{
     action::{Action, Command},
     baskets::{
         Basket, BasketFault, BasketLine, BasketRefusal, Credits, LineCredit, LineReturn, LineTerms, MAX_LINE_ID,
-        MAX_ROWS, Refund,
+        MAX_ROWS, MAX_WAITING_FEE_UNITS, Refund,
     },
     changes::{ChangeCursor, ChangeQuery, InvalidChangeCursor},
     channels::{

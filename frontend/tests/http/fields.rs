@@ -57,9 +57,8 @@ fn the_audit_log_has_every_field_of_a_change() {
         "headers.1",
         "Erase.ids",
         "ReportOrder.customer",
-        // These change no stock, and a title can name a customer.
+        // A title changes no stock, and can name a customer.
         "ReportOrder.lines.title",
-        "ReportOrder.sold_at_ms",
         // The store sets these.
         "Open.seed",
         "Open.if_due",
@@ -95,6 +94,8 @@ fn the_json_of_an_order_has_every_field() {
             "reported.kept.item.title",
             "reported.kept.item.quantity",
             "reported.kept.parts",
+            "reported.lines.fee",
+            "reported.kept.fee",
             "basket.lines.parts.unit_cost",
             "line_of_row",
             // Only the rules need these, for the next version.
@@ -157,8 +158,8 @@ fn an_export_has_every_field_of_an_item() {
         row
     };
     // Another store has other versions and orders, and the locations' columns include what is set aside. The rest gives
-    // `sellable`. `parts` repeats those of the profile, and each part has its title in its own row. `unsold` repeats
-    // the item's number.
+    // `sellable` and `preorder`. `parts` repeats those of the profile, and each part has its title in its own row.
+    // `unsold` repeats the item's number.
     assert_uses_all_fields(
         export,
         &[
@@ -167,6 +168,7 @@ fn an_export_has_every_field_of_an_item() {
             "committed",
             "set_aside",
             "sellable",
+            "preorder",
             "profile.parts",
             "parts.title",
             "unsold.item_number",

@@ -119,10 +119,11 @@ async fn holds_are_filtered_by_customer_item_and_state() {
 
 #[tokio::test]
 async fn an_invalid_place_is_refused_with_its_cause() {
-    let (shop, line) = (Described::open("").await, &units(1)["lines"][0]);
+    let shop = Described::open("").await;
+    let two_items = json!([{"item_number": 1, "quantity": 1}, {"item_number": 3, "quantity": 1}]);
     for (name, member, cause) in [
         ("customer", NONE, "needs a customer"),
-        ("lines", json!([line, line]), "one line"),
+        ("lines", two_items, "one item"),
         ("replaces", json!("other"), "replaces"),
         ("claim_seconds", json!(0), "claim_seconds"),
         ("wait_seconds", json!(2_592_001), "wait_seconds"),

@@ -190,6 +190,7 @@ impl<'a> Account<'a> {
         let mut row = self.extras.journal_line(item_number, units.quantity, units.unit_cost);
         row.line = self.extras.basket().map(|_| line.id.clone());
         row.kit = line.is_kit().then_some(line.item_number);
+        row.fee = line.fee;
         row
     }
 }

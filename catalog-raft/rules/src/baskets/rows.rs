@@ -82,12 +82,13 @@ pub(crate) fn basket_of(lines: Vec<BasketLine>) -> Result<(Basket, Vec<OrderLine
     Ok((Basket::new(lines, line_of_row), rows))
 }
 
-/// Sets the basket line id and the kit on each of an order's journal rows.
+/// Sets the basket line id, the kit and the mark of a fee on each of an order's journal rows.
 pub(crate) fn label_rows(basket: &Basket, rows: &mut [JournalLine]) {
     let mut uncounted: Vec<_> = basket.lines.iter().map(|line| line.quantity).collect();
     for (row, position) in rows.iter_mut().zip(basket.line_of_row.iter().copied().map(usize::from)) {
         let line = &basket.lines[position];
         row.line = Some(line.id.clone());
+        row.fee = line.fee;
         if line.is_kit() {
             row.kit = Some(line.item_number);
             row.kit_quantity = std::mem::take(&mut uncounted[position]);

@@ -45,6 +45,7 @@ impl<'a> Lot<'a> {
         for units in rows_of(&[line]).0 {
             let mut row = self.order.journal_line(units.item_number, units.quantity, units.unit_cost);
             row.line = self.order.basket().map(|_| self.line.id.clone());
+            row.fee = self.line.fee;
             if self.line.is_kit() {
                 row.kit = Some(self.line.item_number);
                 row.kit_quantity = if rows.is_empty() { quantity } else { 0 };

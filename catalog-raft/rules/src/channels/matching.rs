@@ -29,16 +29,19 @@ pub(super) fn matched(view: &View, lines: &[ChannelLine], known: &ChannelOrder) 
             // Last resort: this line was split off a line whose product was renamed, so use that line's item.
             .or_else(|| lines.iter().filter(|other| have_same_name(line, other)).find_map(by_id))
     };
-    // For a kit, the order keeps the parts that the kit had when it was first reported.
-    let parts = |item_number| {
+    // The order keeps a kit's parts, and whether an item is a fee, as they were when the item was first reported.
+    let parts_and_fee = |item_number| {
         let has_item = |line: &&MatchedLine| line.item.as_ref().is_some_and(|item| item.item_number == item_number);
-        known.all_lines().find(has_item).map_or_else(|| view.priced_parts(item_number), |line| line.parts.clone())
+        match known.all_lines().find(has_item) {
+            Some(line) => (line.parts.clone(), line.fee),
+            None => (view.priced_parts(item_number), view.is_fee(item_number)),
+        }
     };
     let with_item = |(at, reported): (usize, &ChannelLine)| {
         let item =
             find(reported).or_else(|| of_same_exchange(lines, known, at)).map(|item| as_reported(item, reported));
         let mut line = MatchedLine::new(reported.clone(), item);
-        line.parts = line.item.as_ref().map(|item| parts(item.item_number)).unwrap_or_default();
+        (line.parts, line.fee) = line.item.as_ref().map(|item| parts_and_fee(item.item_number)).unwrap_or_default();
         line
     };
     lines.iter().enumerate().map(with_item).collect()

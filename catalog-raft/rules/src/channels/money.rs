@@ -36,6 +36,7 @@ pub(super) fn basket_line(id: Arc<str>, matched: &MatchedLine, quantity: u64) ->
     let title = item.map(|item| item.title.clone()).unwrap_or_default();
     let mut line = BasketLine::new(id, item.map_or(0, |item| item.item_number), title, quantity, total);
     line.parts = matched.parts.clone();
+    line.fee = matched.fee;
     line
 }
 
@@ -92,12 +93,13 @@ pub(super) fn sales(order: &ChannelOrder) -> Result<impl Iterator<Item = (&Match
     Ok(order.all_lines().zip(priced_lines(order)?).filter(|(matched, _)| is_sale(matched)))
 }
 
-/// Sets a channel order's basket from its newest version. The order has a basket only if it has a discount, kits, line
-/// ids or line totals.
+/// Sets a channel order's basket from its newest version. The order has a basket only if it has a discount, kits, fees,
+/// line ids or line totals.
 pub(super) fn update_basket(view: &View, extras: &mut OrderExtras) -> Result<(), Outcome> {
     let order = &extras.stored_report().order;
-    let has_terms =
-        |line: &MatchedLine| !line.parts.is_empty() || line.reported.id.is_some() || line.reported.total.is_some();
+    let has_terms = |line: &MatchedLine| {
+        !line.parts.is_empty() || line.fee || line.reported.id.is_some() || line.reported.total.is_some()
+    };
     let needs_basket = order.discount.is_some() || order.all_lines().any(has_terms);
     let sold = Vec::from_iter(sales(order)?.map(|(_, line)| line));
     let mut lines = if needs_basket { sold } else { Vec::new() };

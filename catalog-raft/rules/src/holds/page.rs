@@ -9,7 +9,10 @@ use catalog_model::{
     v2::{Data, HoldFilter, HoldQuery, HoldState, Terms},
 };
 
-use crate::{catalogue::Catalogue, units::Units};
+use crate::{
+    catalogue::Catalogue,
+    units::{Units, fees_in},
+};
 
 /// The maximum number of ids scanned for one page, because the scan blocks `apply`. An index would slow every checkout.
 pub(crate) const MAX_SCAN: usize = 5_000;
@@ -27,7 +30,10 @@ impl Catalogue {
             query.reference.as_deref().is_none_or(|wanted| reference == Some(wanted))
                 && (query.by.is_none() || query.by == *by)
                 && query.customer.as_deref().is_none_or(|customer| buyer.customer.as_deref() == Some(customer))
-                && query.item.is_none_or(|item| Units::limited(lines, terms.as_deref()).of_item(item) > 0)
+                && query.item.is_none_or(|item| {
+                    Units::limited(lines, terms.as_deref()).of_item(item) > 0
+                        || fees_in(terms.as_deref()).any(|fee| fee.item_number == item)
+                })
         };
         let count = |state| if query.state == state || query.state == HoldFilter::Any { scan + 1 } else { 0 };
 
@@ -49,6 +55,7 @@ impl Catalogue {
             && bytes < PAGE_BYTES
             && let Some(hold) = found.next()
         {
+            let hold = self.with_waiting_units(hold);
             bytes += encode(&hold).len();
             holds.push(hold);
         }

@@ -53,6 +53,7 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     let mut claim = if inherits_claim { replaced.and_then(|old| old.claim.clone()) } else { None };
     if claim.is_some()
         && sale.units.len() > 1
+        && !context.has(Feature::GrowingClaims)
         && let Some(line) = awaited
     {
         return Err(context.out_of_stock(line.item_number, line.quantity, 0).into());

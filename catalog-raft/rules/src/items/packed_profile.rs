@@ -19,6 +19,7 @@ pub(crate) struct PackedProfile {
     pub untracked: bool,
     pub off_sale: bool,
     pub no_shipping: bool,
+    pub fee: bool,
     rare: Option<Box<Rare>>,
 }
 
@@ -42,6 +43,7 @@ impl PackedProfile {
             untracked: profile.untracked,
             off_sale: profile.off_sale,
             no_shipping: profile.no_shipping,
+            fee: profile.fee,
             rare: (rare != Rare::default()).then(|| Box::new(rare)),
         };
         debug_assert_eq!(packed.unpack(), *profile, "a new field of a profile must be added here");
@@ -72,6 +74,7 @@ impl PackedProfile {
         profile.untracked = self.untracked;
         profile.off_sale = self.off_sale;
         profile.no_shipping = self.no_shipping;
+        profile.fee = self.fee;
         profile.opens_at_ms = self.opens_at_ms();
         profile.parts = self.parts().into();
         profile

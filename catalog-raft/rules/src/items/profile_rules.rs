@@ -51,7 +51,7 @@ impl Context<'_> {
             // Ignore `tracked` in the patch: a kit's tracking follows from its parts.
             now.untracked = before.untracked;
         } else if !before.parts.is_empty() {
-            now.untracked = patch.tracked == Some(false);
+            now.untracked = now.fee || patch.tracked == Some(false);
         }
         (now != before).then_some(now)
     }
@@ -66,6 +66,7 @@ impl Context<'_> {
     /// Validates profile changes of distinct items against their combined result, so that one command can swap two
     /// SKUs.
     pub fn check_profiles(&self, changes: &[ProfileChange]) -> Result<(), Outcome> {
+        self.check_fees(changes)?;
         let changed: BTreeSet<_> = changes.iter().map(|change| change.item_number).collect();
         let mut claimed = BTreeMap::new();
         for &ProfileChange { index, item_number, ref profile, ref moves } in changes {

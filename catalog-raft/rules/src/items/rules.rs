@@ -96,6 +96,7 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     }
     let resolved = context.resolve_parts(patch.profile.as_deref(), 0, &NewSkus::new())?;
     check_stock_of_kit(context, patch)?;
+    context.check_stock_of_fee(patch)?;
     let ItemPatch { promised, arrived, may_presume, accept_shortage, .. } = *patch;
     let change = add_quantity.unwrap_or(0);
     let location = patch.location.as_ref();
@@ -166,6 +167,7 @@ pub(super) fn replace(context: &mut Context<'_>, item: Item) {
 pub(crate) fn withdraw(context: &mut Context<'_>, withdrawal: &Withdrawal) -> Result<Outcome, Stop> {
     let Withdrawal { item_number, if_match, end_holds, .. } = *withdrawal;
     let item = matching(context.view, item_number, if_match)?.clone();
+    context.check_fee_unused(item_number, None)?;
     let knows_when = context.has(Feature::WithdrawalDetails);
     let row = if knows_when { Row::WithdrawnAt(context.changes.version.revision) } else { Row::Withdrawn };
     context.withdraw_with_stock(&item, row);

@@ -55,7 +55,7 @@ impl View {
     }
 
     /// The number of complete kits that can be made if `units` gives each part's stock. `None` if no part is tracked.
-    fn complete_kits(&self, kit: ItemNumber, units: impl Fn(ItemNumber) -> u64) -> Option<u64> {
+    pub(crate) fn complete_kits(&self, kit: ItemNumber, units: impl Fn(ItemNumber) -> u64) -> Option<u64> {
         let tracked = self.parts(kit).iter().filter(|part| self.is_tracked(part.item_number));
         tracked.map(|part| units(part.item_number) / part.quantity).min()
     }

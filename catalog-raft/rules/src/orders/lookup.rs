@@ -11,7 +11,7 @@ use crate::{
     context::{Context, Stop},
     idempotency::body::merged,
     rows::{OrderExtras, OrderSource, Table, version_key},
-    units::kits_in,
+    units::{fees_in, kits_in},
 };
 
 /// The order with this id and its extras. `None` if there is none, or if the id was cancelled before any order used it.
@@ -75,7 +75,9 @@ pub(crate) fn named_items(
 pub(crate) fn journal_line_of(order: &Order, extras: &OrderExtras, units: &Line) -> JournalLine {
     // Use price 0 if the order lacks the item: a channel may have removed a line that the store has shipped.
     let cost = order.lines.iter().find(|line| line.item_number == units.item_number).map_or(0, |line| line.unit_cost);
-    extras.journal_line(units.item_number, units.quantity, cost)
+    let mut line = extras.journal_line(units.item_number, units.quantity, cost);
+    line.fee = fees_in(extras.terms.as_deref()).any(|fee| fee.item_number == units.item_number);
+    line
 }
 
 impl Context<'_> {

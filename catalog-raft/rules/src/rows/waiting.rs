@@ -1,14 +1,17 @@
 //! The stored waiting lists and their entries ("places").
 
-use std::sync::Arc;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use catalog_model::{
     Buyer, ItemNumber, OrderLine, Version, record,
-    v2::{HoldState, NamedTexts, Terms},
+    v2::{HoldState, LineSkus, NamedTexts, Terms},
 };
 use serde::{Deserialize, Serialize};
 
-use crate::baskets::rows::rows_of;
+use crate::{baskets::rows::rows_of, units::fees_in};
 
 record! {
     pub struct StoredPlace: Row {
@@ -17,7 +20,7 @@ record! {
         /// When the command to join was proposed, in milliseconds since the Unix epoch.
         time_ms: u64,
         /// The item and quantity that the customer waits for, at the price when they joined. If `terms` has a basket,
-        /// the exact amount is in the basket.
+        /// the exact amount and any fees are in the basket.
         line: OrderLine,
         /// The SKU that the item had when the customer joined the list.
         sku: Option<Arc<str>>,
@@ -59,6 +62,19 @@ impl StoredPlace {
             Some(basket) => rows_of(&basket.lines).0,
             None => vec![self.line.clone()],
         }
+    }
+
+    /// The SKUs that the awaited item and the fees had when the customer joined the list.
+    pub(crate) fn skus(&self) -> LineSkus {
+        let fees = fees_in(self.terms.as_deref()).map(|fee| (fee.item_number, &fee.sku));
+        let all = BTreeMap::from_iter(fees.chain([(self.line.item_number, &self.sku)]));
+        all.into_iter().filter_map(|(item_number, sku)| Some((item_number, sku.clone()?))).collect()
+    }
+
+    /// The fees that accompany the awaited item.
+    pub(crate) fn fees(&self) -> BTreeSet<ItemNumber> {
+        let fees = fees_in(self.terms.as_deref()).map(|fee| fee.item_number);
+        fees.filter(|fee| *fee != self.line.item_number).collect()
     }
 }
 

@@ -93,6 +93,7 @@ fn basket_line(context: &Context<'_>, at: usize, asked: &AskedLine<'_>) -> Resul
     if let Some(profile) = context.view.profiles.get(item.item_number) {
         line.sku = profile.sku.clone();
         line.options = profile.options.unpack();
+        line.fee = profile.fee;
     }
     line.parts = context.view.priced_parts(item.item_number);
     Ok(line)
@@ -103,16 +104,22 @@ pub(crate) fn default_id(at: usize) -> Arc<str> {
     (at + 1).to_string().into()
 }
 
-/// Spreads a discount over the lines, in proportion to their totals.
+/// Spreads a discount over the goods, in proportion to their totals. Whatever exceeds them is spread over the fees.
 pub(crate) fn take_off(discount: u64, lines: &mut [BasketLine]) -> Result<(), Outcome> {
-    let totals: Vec<_> = lines.iter().map(|line| line.total).collect();
-    let sum = checked_sum(totals.iter().copied())?;
+    let sum = checked_sum(lines.iter().map(|line| line.total))?;
     if discount > sum {
         return Err(refusal(BasketFault::DiscountTooLarge, |refusal| refusal.left = sum));
     }
-    for (line, share) in lines.iter_mut().zip(spread(discount, &totals)) {
-        line.total -= share;
-        line.discount = share;
+    let (fees, goods): (Vec<_>, Vec<_>) = lines.iter_mut().partition(|line| line.fee);
+    let mut left = discount;
+    for lines in [goods, fees] {
+        let totals: Vec<_> = lines.iter().map(|line| line.total).collect();
+        let amount = left.min(totals.iter().sum());
+        left -= amount;
+        for (line, share) in lines.into_iter().zip(spread(amount, &totals)) {
+            line.total -= share;
+            line.discount = share;
+        }
     }
     Ok(())
 }

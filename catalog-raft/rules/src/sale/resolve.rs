@@ -17,8 +17,8 @@ pub(super) struct Request<'a> {
     pub lines: SmallVec<[AskedLine<'a>; 2]>,
     /// Each requested item or kit once, with its total quantity. Sorted by item number.
     pub items: SmallVec<[(&'a Item, u64); 4]>,
-    /// Whether the order needs a basket, because one row per item cannot express its kits, discount, line terms or
-    /// prices.
+    /// Whether the order needs a basket, because one row per item cannot express its kits, fees, discount, line
+    /// terms or prices.
     pub needs_basket: bool,
 }
 
@@ -72,7 +72,7 @@ pub(super) fn resolve<'a>(
     request.needs_basket = context.has(Feature::Baskets)
         && (!purchase.line_terms.is_empty()
             || purchase.discount.is_some()
-            || units.iter().any(|line| context.view.is_kit(line.item_number))
+            || units.iter().any(|line| context.view.is_kit(line.item_number) || context.view.is_fee(line.item_number))
             || (!purchase.unit_costs.is_empty() && request.price_conflicts().next().is_some()));
     Ok(units)
 }

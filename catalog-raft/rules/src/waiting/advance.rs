@@ -124,6 +124,7 @@ fn sell_out(context: &mut Context<'_>, item_number: ItemNumber, id: OrderId) {
 fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()> {
     let place = context.put_place(id, None).expect("it is in a list");
     let item_number = place.line.item_number;
+    let skus = place.skus().into();
     let mut sale = Sale::priced(place.rows(), place.terms);
     // Give each hold its own version, so that a stock count that ends the newest holds ends those with the highest
     // tickets.
@@ -142,7 +143,7 @@ fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()
         fingerprint: place.fingerprint,
         released: false,
         grace_seconds: place.grace_seconds,
-        skus: place.sku.map(|sku| (item_number, sku)).into_iter().collect(),
+        skus,
         options: place.options,
         by: place.by,
         from: sale.from.into(),

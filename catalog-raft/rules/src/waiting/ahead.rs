@@ -22,6 +22,7 @@ pub(crate) fn buy_hold_or_place(context: &mut Context<'_>, purchase: &HoldPurcha
     let sourcing = sourcing_of(context, purchase)?;
     let item_number = place.line.item_number;
     let customer = place.buyer.customer.as_deref();
+    let skus = place.skus();
     let mut sale = Sale::priced(place.rows(), place.terms);
     sale.check_again(context, sourcing.as_ref(), Supply::Ahead)?;
     context.check_commitment(&sale.units)?;
@@ -42,7 +43,7 @@ pub(crate) fn buy_hold_or_place(context: &mut Context<'_>, purchase: &HoldPurcha
         is_ahead: context.marks_ahead(Supply::Ahead),
         buyer: place.buyer,
         terms: sale.terms,
-        skus: place.sku.map(|sku| (item_number, sku)).into_iter().collect(),
+        skus,
         options: place.options.into(),
         currency_era: inherited_mark(&context.selling.shop, place.version, None),
         ..OrderExtras::default()

@@ -4,7 +4,7 @@ use std::io;
 
 use catalog_model::{
     Buyer, ItemNumber, Line, MAX_HOLD_SECONDS, OrderId, OrderLine,
-    v2::{HoldState, MAX_GRACE_SECONDS, MAX_WAIT_SECONDS, NewHold, Opening, Outcome, Wait},
+    v2::{HoldState, MAX_GRACE_SECONDS, MAX_WAIT_SECONDS, MAX_WAITING_FEE_UNITS, NewHold, Opening, Outcome, Wait},
 };
 
 use super::set::List;
@@ -37,10 +37,11 @@ pub(crate) fn join(
         return Err(Outcome::Invalid.into());
     }
     let customer = new.purchase.buyer.customer.as_ref().ok_or(Outcome::Invalid)?;
-    let Sale { mut rows, terms, units, .. } = Sale::checked(context, &new.purchase, Supply::List)?;
-    let [Line { item_number, quantity }] = units[..] else { return Err(Outcome::Invalid.into()) };
-    let line = OrderLine { quantity, ..rows.swap_remove(0) };
-    let sku = context.skus_of(&units).pop().map(|(_, sku)| sku);
+    let Sale { rows, terms, units, .. } = Sale::checked(context, &new.purchase, Supply::List)?;
+    let Line { item_number, quantity } = awaited(context, &units).ok_or(Outcome::Invalid)?;
+    let row = rows.into_iter().find(|row| row.item_number == item_number).expect("the units are those of the rows");
+    let line = OrderLine { quantity, ..row };
+    let sku = context.view.profiles.get(item_number).and_then(|profile| profile.sku.clone());
     let options = context.options_of(&units).into();
     let waiting = &context.selling.waiting;
     if waiting.lists.get(&item_number).is_some_and(|list| list.customers.contains_key(customer)) {
@@ -84,6 +85,16 @@ pub(crate) fn join(
     context.put_place(id, Some(place));
     context.changes.waiting.joined += 1;
     Ok(context.held(id))
+}
+
+/// The one item that a waiting-list entry waits for. `None` if anything but fees accompanies that item.
+fn awaited(context: &Context<'_>, units: &[Line]) -> Option<Line> {
+    let (fees, goods): (Vec<Line>, Vec<Line>) = units.iter().partition(|line| context.view.is_fee(line.item_number));
+    match (units, &goods[..]) {
+        ([line], _) => Some(*line),
+        (_, [line]) if fees.iter().all(|fee| fee.quantity <= MAX_WAITING_FEE_UNITS) => Some(*line),
+        _ => None,
+    }
 }
 
 fn make_room(context: &mut Context<'_>) -> Result<(), Outcome> {

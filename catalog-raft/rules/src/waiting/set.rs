@@ -33,6 +33,8 @@ pub(crate) struct Waiting {
     pub due: BTreeSet<ItemNumber>,
     /// The number of waiting entries for each API token.
     pub by_token: Tally,
+    /// The number of waiting entries that have each fee. No number is 0.
+    pub fees: BTreeMap<ItemNumber, u64>,
 }
 
 /// The waiting list of one item.
@@ -99,6 +101,7 @@ impl Waiting {
         if place.state == HoldState::Waiting {
             self.timeouts.extend(deadline);
             self.by_token.add(&place.by, &[]);
+            place.fees().into_iter().for_each(|fee| *self.fees.entry(fee).or_default() += 1);
             self.due.insert(place.line.item_number);
             let list = self.lists.entry(place.line.item_number).or_default();
             list.queue.insert(place.turn, id);
@@ -120,6 +123,10 @@ impl Waiting {
         }
         self.timeouts.remove(&deadline);
         self.by_token.subtract(&place.by, &[]);
+        for fee in place.fees() {
+            let others = self.fees.remove(&fee).expect("it was counted") - 1;
+            self.fees.extend((others > 0).then_some((fee, others)));
+        }
         self.due.insert(place.line.item_number);
         let list = self.lists.get_mut(&place.line.item_number).expect("a waiting place is in a list");
         list.queue.remove(place.turn);
@@ -135,13 +142,13 @@ impl Waiting {
     /// if the id is unknown.
     pub fn details(&self, id: OrderId, shop: &Shop) -> Option<Result<HoldDetails, Absence>> {
         let place = self.place(id)?;
-        let &StoredPlace { version, time_ms, ref line, ref sku, ref buyer, turn, state, ref options, .. } = place;
+        let &StoredPlace { version, time_ms, ref line, ref buyer, turn, state, ref options, .. } = place;
         if state == HoldState::Ended {
             return Some(Err(Absence::Released));
         }
         let hold = Hold { id, version, time_ms, lines: place.rows(), buyer: buyer.clone(), left_ms: 0 };
         let mut details = HoldDetails::new(hold);
-        details.skus.extend(sku.clone().map(|sku| (line.item_number, sku)));
+        details.skus = place.skus();
         details.options = options.to_vec();
         details.currency = currency_of(shop, version, None);
         details.place = Some(state);

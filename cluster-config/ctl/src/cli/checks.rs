@@ -27,9 +27,6 @@ impl Cli {
             Command::Buy(Buy { hold: Some(_), shipped: false, source, .. }) if source.fields().0.is_some() => {
                 Err("with --hold, --location says where shipped units left: add --shipped, or leave it out".to_owned())
             }
-            Command::Hold(Hold { lines, waiting, .. }) if waiting.wait && line_count(lines) > 1 => {
-                Err("each item has its own waiting list: run hold --wait once for each".to_owned())
-            }
             Command::Hold(Hold { lines, .. }) if line_count(lines) > MAX_LINES => Err(format!(
                 "a hold has at most {MAX_LINES} lines, and this one has {}: make several holds",
                 line_count(lines)

@@ -40,8 +40,9 @@ fn too_long(list: TooLong<'_>) -> Problem {
 }
 
 fn new_item(body: json::NewItem) -> Result<NewItem, Problem> {
-    if body.quantity.is_none() && body.parts.as_ref().is_none_or(Vec::is_empty) {
-        return Err(bad_request("the body is not an item: missing field `quantity`, which only a kit may leave out"));
+    if body.quantity.is_none() && body.parts.as_ref().is_none_or(Vec::is_empty) && body.fee != Some(true) {
+        let detail = "the body is not an item: missing field `quantity`, which only a kit or a fee may leave out";
+        return Err(bad_request(detail));
     }
     let profile = check_profile(body.profile())?;
     let mut item = NewItem::new(

@@ -53,6 +53,10 @@ pub struct BasketLine {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 30)]
     pub parts: Vec<BasketPart>,
+    /// True if the item was a fee, such as postage, when the order or hold was made.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub fee: Option<bool>,
 }
 
 /// A part of a kit that was sold or held.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{BasketLine, Integer, OrderLine, schema};
+use super::{BasketLine, Integer, OrderLine, UnitsToShip, schema};
 
 /// A request to change when a hold ends.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -85,7 +85,7 @@ pub struct Hold {
     #[schema(value_type = schema::Channel)]
     pub channel: Option<String>,
     /// The lines as they were requested. Present if the request had a line `id`, a line `total`, a `discount`, one item
-    /// at several prices, or a kit.
+    /// at several prices, a kit or a fee.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 100)]
     pub basket: Vec<BasketLine>,
@@ -97,6 +97,10 @@ pub struct Hold {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub by: Option<String>,
+    /// The held units that are not on the shelf, so that the order would wait for them if the hold were bought now.
+    /// Never present in the response to a write.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub waiting_for: Vec<UnitsToShip>,
 }
 
 /// The state of a hold (`held`, `ended`) or of a waiting-list entry. An entry is `waiting`, or has ended without units

@@ -97,8 +97,8 @@ order_requests! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<u32>, minimum = 0, maximum = 259200)]
         pub grace_seconds: Option<Integer>,
-        /// Joins the item's waiting list if the units cannot be held now. The request must then have exactly one line
-        /// and a `customer`, and no `replaces`.
+        /// Joins the item's waiting list if the units cannot be held now. The request must then have a `customer`,
+        /// exactly one item apart from fees, and no `replaces`.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub wait: Option<bool>,
         /// With `wait`: how many seconds a hold from the waiting list lasts unless it is extended. The default is 60.

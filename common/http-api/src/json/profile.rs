@@ -50,6 +50,10 @@ macro_rules! with_profile {
             /// If false, the item's units count as shipped as soon as they are sold, as for a gift card.
             #[serde(skip_serializing_if = "Option::is_none")]
             pub requires_shipping: Option<bool>,
+            /// If true, the item is a fee, such as postage, in new orders and holds. That also turns `tracked` and
+            /// `requires_shipping` off.
+            #[serde(skip_serializing_if = "Option::is_none")]
+            pub fee: Option<bool>,
             /// When the item's sale opens. Until then, customers can only join its waiting list. Null opens the sale
             /// now.
             #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
@@ -80,6 +84,7 @@ macro_rules! with_profile {
                     tracked: patch.tracked,
                     on_sale: patch.on_sale,
                     requires_shipping: patch.requires_shipping,
+                    fee: patch.fee,
                     opens_at: patch.opens_at_ms.map(|at| at.map(Time)),
                     parts: patch.parts.as_ref().map(|parts| parts.iter().map(Into::into).collect()),
                     ..self
@@ -101,6 +106,7 @@ macro_rules! with_profile {
                 patch.tracked = self.tracked;
                 patch.on_sale = self.on_sale;
                 patch.requires_shipping = self.requires_shipping;
+                patch.fee = self.fee;
                 patch.opens_at_ms = self.opens_at.map(|at| at.map(|Time(ms)| ms));
                 patch.parts = self.parts.as_ref().map(|parts| parts.iter().map(Into::into).collect());
                 patch

@@ -67,6 +67,11 @@ pub struct Stock {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub unsold: Option<u64>,
+    /// How many of the `available` units are only promised, so that an order of them waits. Absent if there are none,
+    /// and in the response to a write.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub preorder: Option<u64>,
 }
 
 impl Stock {
@@ -83,6 +88,7 @@ impl Stock {
         Self {
             owed: (warehouse.owed > 0).then_some(warehouse.owed),
             promised: (warehouse.promised > 0).then_some(warehouse.promised),
+            preorder: (warehouse.preorder > 0).then_some(warehouse.preorder),
             sellable: None,
             unsold: warehouse.unsold.iter().map(|units| units.quantity).reduce(u64::saturating_add),
             available,

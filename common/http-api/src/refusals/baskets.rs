@@ -1,4 +1,4 @@
-//! Refusals that concern baskets, refunds and kits.
+//! Refusals that concern baskets, refunds, kits and fees.
 
 use catalog_model::v2::{BasketFault, MAX_KITS_OF_PART, MAX_ROWS};
 
@@ -63,7 +63,7 @@ refusals! {
     CANNOT_BE_KIT = 409 "cannot-be-kit" {
         operations: "addItem importItems changeItem",
         meaning: "The item has free, held, unshipped, owed or promised units, or a waiting list, or is a part of \
-            `kit`.",
+            `kit`, or would also be a fee.",
         remedy: "Clear those first, or add the kit as a new item.",
         catalogctl: "{detail}; see catalogctl show {kit}",
         catalogctl: "{detail}; see catalogctl show {item_number}",
@@ -73,17 +73,42 @@ refusals! {
         (Basket(BasketFault::ItemIsPart, refusal)) => []
             "{} cannot become a kit, because it is a part of {}, and nothing was done: remove it from that kit first",
             item(refusal), refusal.kit.map_or("a kit".to_owned(), |number| format!("kit {number}"));
+        (Basket(BasketFault::FeeIsKit, refusal)) => []
+            "{} cannot be both a fee and a kit, and nothing was done: add the fee as an item of its own", item(refusal);
     }
 
     CANNOT_BE_PART = 409 "cannot-be-part" {
         operations: "addItem importItems changeItem",
-        meaning: "The part `item_number` is a kit itself, or is in 100 kits already.",
-        remedy: "List its own parts instead, or remove it from another kit.",
+        meaning: "The part `item_number` is a kit itself, is in 100 kits already, or would also be a fee.",
+        remedy: "List its own parts instead, remove it from another kit, or order the fee on a line of its own.",
         catalogctl: "{detail}; see catalogctl show {item_number}",
         (Basket(BasketFault::PartIsKit, refusal)) => []
             "{} cannot be a part, because it is a kit, and nothing was done: list its parts instead", item(refusal);
         (Basket(BasketFault::TooManyKits, refusal)) => []
             "{} is a part of {MAX_KITS_OF_PART} kits already, and nothing was done: remove it from one of them \
             first", item(refusal);
+        (Basket(BasketFault::FeeIsPart, refusal)) => []
+            "{} cannot be both a fee and a part of {}, and nothing was done: leave it out of the kit, and order it on \
+            a line of its own", item(refusal), refusal.kit.map_or("a kit".to_owned(), |number| format!("kit {number}"));
+    }
+
+    ITEM_IS_FEE = 409 "item-is-fee" {
+        operations: "changeItem countStock countStocks",
+        meaning: "You tried to turn on `tracked` or `requires_shipping` for a [fee](baskets.md#postage-and-fees).",
+        remedy: "Set `fee` to false first, if the item is goods.",
+        (Basket(BasketFault::FeeHasNoStock, refusal)) => []
+            "{} cannot be a fee and also be tracked or shipped, and nothing was done: turn fee off if it is goods",
+            item(refusal);
+    }
+
+    FEE_IN_USE = 409 "fee-in-use" {
+        operations: "importItems changeItem withdrawItem",
+        meaning: "You tried to withdraw a fee, or to set its `fee` to false, while `waiting` places in waiting lists \
+            include it.",
+        remedy: "Take it off sale, and retry when those places have been served or released.",
+        catalogctl: "{detail}; see catalogctl holds --state waiting --item {item_number}",
+        (Basket(BasketFault::FeeInUse, refusal)) => [waiting = refusal.left]
+            "{} is a fee of customers who wait in a list, and nothing was done: take it off sale, and retry when they \
+            have been served or released", item(refusal);
     }
 }

@@ -1,7 +1,9 @@
 //! `/v1/holds`: reserves units for a customer who is about to pay.
 
 use axum::{http::StatusCode, response::IntoResponse};
-use catalog_model::v2::{self, Absence, Action, Data, HoldFilter, HoldQuery, Outcome, ReadScope};
+use catalog_model::v2::{
+    self, Absence, Action, Data, HoldFilter, HoldQuery, MAX_WAITING_FEE_UNITS, Outcome, ReadScope,
+};
 use utoipa_axum::routes;
 
 use super::{
@@ -124,7 +126,16 @@ async fn create(mut call: Call) -> Handled {
     call.take_lost_mark()?;
     let key = call.key()?;
     let body = call.body().await?;
-    call.write(selling::parse_hold(call.content_type(), &body)?, Some(&key), |answer| {
+    let action = selling::parse_hold(call.content_type(), &body)?;
+    let waits_for_several = matches!(&action, Action::Hold(hold) if hold.wait.is_some()) && action.line_count() > 1;
+    call.write(action, Some(&key), |answer| {
+        // Only the rules know which items are fees.
+        if waits_for_several && answer.outcome == Outcome::Invalid {
+            return Err(invalid(format!(
+                "wait needs exactly one item, and besides that only fees of at most {MAX_WAITING_FEE_UNITS} units: each \
+                item has its own list, so send one request for each"
+            )));
+        }
         let hold = visible(&call, selling::hold_of(key.id, &answer.outcome)?);
         let located = || created(ok(&hold), &["/v1/holds/", &hold.id].concat());
         Ok(match hold.state {

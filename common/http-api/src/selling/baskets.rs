@@ -42,6 +42,7 @@ fn line_of(line: &BasketLine, skus: &LineSkus, credit: &LineCredit) -> json::Bas
         returned_total: above_zero(credit.returned_total),
         refunded: above_zero(credit.refunded),
         parts: line.parts.iter().enumerate().map(part).collect(),
+        fee: line.fee.then_some(true),
     }
 }
 

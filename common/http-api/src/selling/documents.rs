@@ -133,6 +133,7 @@ impl From<&OrderDetails> for json::Order {
             basket: basket_of(details.basket(), &details.skus, details.credits.as_deref()),
             discount: discount_of(details.basket()),
             returned_total: shows_credits.then(|| details.returned_total()),
+            return_amount: None,
             refunded: shows_credits.then(|| details.refunded()),
             erased: details.erased.then_some(true),
             state: Some(match details.state() {
@@ -166,6 +167,7 @@ impl From<&HoldDetails> for json::Hold {
             basket: basket_of(hold.basket(), &hold.skus, None),
             discount: discount_of(hold.basket()),
             by: hold.by.as_deref().map(Into::into),
+            waiting_for: hold.waiting_for.iter().map(Into::into).collect(),
         }
     }
 }

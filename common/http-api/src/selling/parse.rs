@@ -82,9 +82,6 @@ fn wait_of(hold: &json::NewHold) -> Result<Option<Wait>, Problem> {
     if hold.wait != Some(true) {
         return Ok(None);
     }
-    if hold.lines.len() != 1 {
-        return Err(invalid("wait needs exactly one line: each item has its own list, so send one request for each"));
-    }
     if hold.customer.is_none() {
         return Err(invalid("wait needs a customer, because each customer has one place in a list"));
     }

@@ -60,8 +60,8 @@ impl Mapping {
 
     fn declare(&mut self, header: u64) -> Result<(), Faults> {
         let has_own_names = self.format.is_generic() || self.follows(Rule::Exact);
-        let declared =
-            self.format.fields.iter().copied().chain(has_own_names.then(plain_columns).into_iter().flatten());
+        let plain = has_own_names.then_some(plain_columns(self.follows(Rule::Exact)));
+        let declared = self.format.fields.iter().copied().chain(plain.into_iter().flatten());
         for (field, names) in declared.filter(|(field, _)| !self.chosen.contains(field)) {
             let columns = self.find(names);
             let Some((&first, others)) = columns.split_first() else { continue };

@@ -144,13 +144,15 @@ const NAMES: [(Field, &str); 29] = {
     ]
 };
 
-/// The [`plain_fields`] as values of [`Field`], each with the name of its column.
-pub fn plain_columns() -> impl Iterator<Item = (Field, &'static str)> {
-    plain_fields().map(|field| (Field::Plain(field.name), field.name))
+/// The [`plain_fields`] as values of [`Field`], each with the name of its column. The ambiguous names are included
+/// only if they are known to have this store's meaning.
+pub fn plain_columns(has_own_meaning: bool) -> impl Iterator<Item = (Field, &'static str)> {
+    let fields = plain_fields().filter(move |field| has_own_meaning || !field.is_ambiguous);
+    fields.map(|field| (Field::Plain(field.name), field.name))
 }
 
 fn named() -> impl Iterator<Item = (Field, &'static str)> {
-    NAMES.into_iter().chain(plain_columns())
+    NAMES.into_iter().chain(plain_columns(true))
 }
 
 /// The fields that `--column` can name, besides `option:NAME`, `attribute:NAME`, `quantity:LOCATION` and `none`.

@@ -201,7 +201,8 @@ impl Counter {
 }
 
 fn starts_tracking(entry: &Entry, item: &StoredItem) -> bool {
-    item.profile.untracked && entry.profile.tracked == Some(true)
+    let is_fee = entry.profile.fee.unwrap_or(item.profile.fee);
+    item.profile.untracked && entry.profile.tracked == Some(true) && !is_fee
 }
 
 fn question(count: &Count<'_>) -> Faults {

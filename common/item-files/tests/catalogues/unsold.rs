@@ -59,7 +59,7 @@ fn a_new_store_gets_the_unsold_units() {
     for file in [plain, export(&ticket(), For::Spreadsheets, Some(Decimal::Comma))] {
         gives(&file, "\"Ticket\": 6 instead of 10", &["Ticket|t||500|untracked"]);
         assert_eq!(Shop::with(&file).items()[0].quantity, 6);
-        gives(file.replace("false", "true"), "6 instead of 10", &["Ticket|t||500|6"]);
+        gives(file.replacen("false", "true", 1), "6 instead of 10", &["Ticket|t||500|6"]);
     }
 }
 

@@ -16,6 +16,9 @@ use crate::{ItemNumber, OrderId, OrderLine, record};
 pub const MAX_ROWS: usize = 300;
 /// The maximum length of a line's id, in bytes.
 pub const MAX_LINE_ID: usize = 255;
+/// The maximum quantity of a fee in a waiting-list entry. An entry's turn cannot be refused, so the sum over all
+/// entries must be far from an overflow.
+pub const MAX_WAITING_FEE_UNITS: u64 = 1_000_000;
 
 record! {
     /// The optional id and total price of one line of a purchase.
@@ -88,6 +91,9 @@ record! {
         /// If the item is a kit: the parts of one kit at the time of the sale. The line's total is split among the
         /// parts by their list prices.
         parts: Vec<OrderLine> = (tag 5, level 10),
+        /// Whether the item was a fee, such as postage, at the time of the sale. A fee bears only the part of a
+        /// discount that exceeds the goods, and sales reports count its amount but not its units.
+        fee: bool = (tag 6, level 12),
     }
 }
 
@@ -210,6 +216,14 @@ pub enum BasketFault {
     PriceNeeded,
     /// The currency cannot change without [`ShopPatch::keep_prices`](super::ShopPatch::keep_prices).
     CurrencyUnclear,
+    /// The item is a fee, so it can neither be tracked nor need shipping.
+    FeeHasNoStock,
+    /// The item cannot be both a fee and a kit.
+    FeeIsKit,
+    /// The item cannot be both a fee and a part of a kit.
+    FeeIsPart,
+    /// The fee cannot be withdrawn or become goods, because [`BasketRefusal::left`] waiting-list entries include it.
+    FeeInUse,
 }
 
 record! {
@@ -229,7 +243,7 @@ record! {
         /// The remaining amount or number of units that the command exceeded. Each [`BasketFault`] documents which it
         /// is.
         left: u64 = (tag 4, level 10),
-        /// For [`BasketFault::ItemIsPart`]: the kit that the item is a part of.
+        /// For [`BasketFault::ItemIsPart`] and [`BasketFault::FeeIsPart`]: the existing kit that has the item.
         kit: Option<ItemNumber> = (tag 5, level 10),
         /// The index of the refused row in an import or a stock count. It is 0 or `None` for a command about a single
         /// item.

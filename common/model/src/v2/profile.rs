@@ -58,6 +58,9 @@ record! {
         /// If the item is a kit: the distinct items and quantities in one kit. The kit's quantity and `untracked` are
         /// derived from these parts.
         parts: Box<[Line]> = (tag 11, level 10),
+        /// Whether the item is a fee, such as postage: see [`BasketLine::fee`](super::BasketLine::fee). A fee is always
+        /// `untracked`, needs no shipping, and is neither a kit nor a part.
+        fee: bool = (tag 12, level 12),
     }
 }
 
@@ -92,6 +95,8 @@ record! {
         /// Replaces all parts of a kit with at most [`MAX_PARTS`](super::MAX_PARTS) new parts. An empty list turns a
         /// kit into an ordinary item.
         parts: Option<Vec<NewPart>> = (tag 12, level 10),
+        /// Sets whether the item is a [fee](Profile::fee). `Some(true)` also turns its tracking and shipping off.
+        fee: Option<bool> = (tag 13, level 12),
     }
 }
 
@@ -108,17 +113,19 @@ impl Profile {
             };
         }
         let part = |part: &NewPart| Line { item_number: part.item_number, quantity: part.quantity };
+        let fee = patch.fee.unwrap_or(self.fee);
         Self {
+            fee,
             sku: patch.sku.as_ref().unwrap_or(&self.sku).clone(),
             barcode: patch.barcode.as_ref().unwrap_or(&self.barcode).clone(),
             product: patch.product.as_ref().unwrap_or(&self.product).clone(),
             options: patch.options.as_ref().unwrap_or(&self.options).clone(),
             source_id: patch.source_id.as_ref().unwrap_or(&self.source_id).clone(),
             attributes: attributes.into_iter().collect(),
-            untracked: patch.tracked.map_or(self.untracked, |tracked| !tracked),
+            untracked: fee || patch.tracked.map_or(self.untracked, |tracked| !tracked),
             off_sale: patch.on_sale.map_or(self.off_sale, |on_sale| !on_sale),
             opens_at_ms: patch.opens_at_ms.unwrap_or(self.opens_at_ms),
-            no_shipping: patch.requires_shipping.map_or(self.no_shipping, |requires| !requires),
+            no_shipping: fee || patch.requires_shipping.map_or(self.no_shipping, |requires| !requires),
             parts: patch.parts.as_ref().map_or_else(|| self.parts.clone(), |parts| parts.iter().map(part).collect()),
         }
     }

@@ -159,7 +159,7 @@ record! {
         /// The sales channel that the order came from.
         channel: Option<Arc<str>> = (tag 3, level 9),
         /// The lines as the customer requested them. Set if the order has line ids, line totals, a discount, an item at
-        /// several prices, or a kit.
+        /// several prices, a kit or a fee.
         basket: Option<Box<Basket>> = (tag 4, level 10),
     }
 }
@@ -296,6 +296,9 @@ record! {
         by: Option<Arc<str>> = (tag 9, level 10),
         /// Whether the hold's time is up but its units are not released yet. That state lasts about two seconds.
         is_overdue: bool = (tag 10, level 10),
+        /// The held units that would [wait](super::Shipping::waiting_for) if the hold were bought now. Only reads fill
+        /// in this field.
+        waiting_for: Vec<Allocation> = (tag 11, level 12),
     }
 }
 

@@ -207,8 +207,8 @@ record! {
         /// How long the hold can still be read and bought after it expires: 0 to
         /// [`MAX_GRACE_SECONDS`](super::MAX_GRACE_SECONDS) seconds. The maximum is the default.
         grace_seconds: Option<u32> = (tag 2, level 6),
-        /// Joins the item's waiting list if the units are not available. The hold must have exactly one item and a
-        /// customer, and must not replace another hold.
+        /// Joins the item's waiting list if the units are not available. The hold must have a customer and, apart
+        /// from fees, exactly one item. It must not replace another hold.
         wait: Option<Wait> = (tag 3, level 6),
     }
 }

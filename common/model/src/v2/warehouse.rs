@@ -178,6 +178,9 @@ record! {
         /// The unsold units at each location, for an untracked item whose sales or returns the store has recorded.
         /// Empty if they equal the item's available units. Only reads fill in this field.
         unsold: Vec<Allocation> = (tag 6, level 11),
+        /// How many units of the item's `quantity` are only promised. For a kit, the kits that need a promised part.
+        /// Only reads fill in this field.
+        preorder: u64 = (tag 7, level 12),
     }
 }
 

@@ -14,8 +14,8 @@ import { topicField } from "../store/topics.js";
 /** @typedef {import("../types.js").Item} Item */
 /** @typedef {import("../ui/fields.js").Field} Field */
 
-/** The defaults of an item's boolean fields, which responses omit when they are true. */
-const DEFAULTS = Object.fromEntries(ITEM_FIELDS.filter(({ isSwitch }) => isSwitch).map(({ name }) => [name, true]));
+/** The defaults of an item's boolean fields, which responses omit. */
+const DEFAULTS = Object.fromEntries(ITEM_FIELDS.filter(({ isSwitch }) => isSwitch).map(({ name, isOnByDefault }) => [name, isOnByDefault]));
 const MAX_COMPARED = 10_000;
 
 /**

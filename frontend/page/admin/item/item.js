@@ -49,7 +49,7 @@ function aboutCard(item) {
  */
 const fieldFacts = (item) => ITEM_FIELDS
   .filter(({ form, isSwitch, isPlain, followsParts }) => form !== "Never" && (isPlain || !isSwitch) && !(followsParts && item.parts))
-  .map(({ name, label, isSwitch }) => [label, isSwitch ? item[name] === false && "No" : item[name]]);
+  .map(({ name, label, isSwitch, isOnByDefault }) => [label, isSwitch ? item[name] === !isOnByDefault && (item[name] ? "Yes" : "No") : item[name]]);
 
 /** @type {(item: Item) => import("../page-types.js").Child[]} */
 function detailCards(item) {

@@ -192,7 +192,7 @@ export function stockCard(latest, locations) {
   const item = latest();
   const form = (/** @type {string} */ label, /** @type {typeof receive} */ open) => button(label, () => open(latest(), locations));
   const isSpread = item.tracked && locations.length > 0;
-  const buttons = may("stock") && actions(item.tracked && form("Receive", receive), form("Count", recount), item.tracked && form("Write off", writeOff),
+  const buttons = may("stock") && actions(item.tracked && form("Receive", receive), !item.fee && form("Count", recount), item.tracked && form("Write off", writeOff),
     isSpread && form("Transfer", transfer),
     canBePromised(item) && form("Promise", promiseUnits), Boolean(item.promised) && form("Take promise back", takePromiseBack));
   return card("Stock", buttons,

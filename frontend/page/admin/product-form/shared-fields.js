@@ -23,7 +23,7 @@ const offeredFor = (item) => ITEM_FIELDS
 /** @type {(item: Record<string, any>) => Field[]} */
 export const switchFields = (item) => offeredFor(item)
   .filter(({ isSwitch }) => isSwitch)
-  .map(({ name, label, hint }) => checkField(name, label, item[name] !== false, hint));
+  .map(({ name, label, hint, isOnByDefault }) => checkField(name, label, item[name] ?? isOnByDefault, hint));
 
 /**
  * Returns the text fields that each variant has on its own, such as SKU and barcode.

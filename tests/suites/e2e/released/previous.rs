@@ -325,6 +325,7 @@ fn released_members(now: &Value, recorded: &Value) -> Value {
                 "refunded",
                 "waiting_for",
                 "unsold",
+                "preorder",
             ];
             let is_new = |name: &str| recorded.get(name).is_none() && added.contains(&name);
             let known = members.iter().filter(|(name, _)| !is_new(name));

@@ -113,7 +113,7 @@ class OddOrders(ConnectorCase):
         self.assertIn("sales show its amount as unmatched", "".join(logged.output))
         self.assertEqual(self.store.channels.get(CHANNEL, order.number, read="linearizable").total, 900)
 
-        self.item(0, sku=FEE_SKU, tracked=False, requires_shipping=False)
+        self.item(0, sku=FEE_SKU, fee=True)
         self.assert_syncs_to({mug: 9})
         self.assertEqual(self.store.channels.get(CHANNEL, order.number, read="linearizable").total, 1495)
         order.fees[0]["total"] = 0

@@ -149,6 +149,10 @@ async fn mistakes_are_corrected() {
     admin.click("[name=requires_shipping]").await;
     admin.save().await;
     admin.sees(VIEW, "Needs shipping No").await;
+    admin.choose("Edit").await;
+    admin.click("[name=fee]").await;
+    admin.save().await;
+    admin.sees(VIEW, "Fee Yes").await;
     admin.has_no_errors().await;
 }
 

@@ -2,23 +2,27 @@
 
 use catalog_model::{
     ItemNumber,
-    v2::{Outcome, StockCount, WarehouseFault},
+    v2::{BasketFault, Outcome, StockCount, WarehouseFault},
 };
 
 use super::Counted;
 use crate::{
     context::Context,
+    kits::parts::kit_refusal,
     warehouse::{locations::codes_of, refusal_of_units},
 };
 
 /// Refuses to track an untracked item if `rows` leave out a location whose figure may be wrong, or do not cover the
-/// item's holds.
+/// item's holds. A fee is never tracked.
 pub(super) fn check(
     context: &Context<'_>,
     item_number: ItemNumber,
     rows: &[Counted<'_>],
     count: &StockCount,
 ) -> Result<(), Outcome> {
+    if context.view.is_fee(item_number) {
+        return Err(kit_refusal(BasketFault::FeeHasNoStock, item_number, None));
+    }
     for code in &codes_of(&context.selling.shop) {
         let held = context.selling.holds.held_at(item_number, code);
         let Some(row) = rows.iter().find(|row| row.item_number == item_number && row.location == code) else {

@@ -140,3 +140,18 @@ fn a_change_of_several_items_shows_its_plan_and_can_be_undone() {
     assert_eq!(items(&desk.store), ["Mug 1000 40", "Pot 150 10"]);
     assert!(!desk.items().contains("Sale"));
 }
+
+#[test]
+fn an_item_that_an_import_has_made_a_fee_is_goods_again_and_its_tracking_is_listed() {
+    let desk = after_import("SKU,Name,Price,Charge\nA,Mug,10,yes\n", "--existing update --column fee=Charge");
+    let switches = || {
+        let item = run(&desk.store, "show 1 -o json").expect(0).json().remove(0);
+        ["fee", "tracked", "requires_shipping"].map(|name| item[name].as_bool())
+    };
+    assert_eq!(switches(), [Some(true), Some(false), Some(false)]);
+    undo(&desk).expect(0).says("tracking");
+    assert_eq!(switches(), [None, Some(false), None]);
+    assert_eq!(items(&desk.store), AS_BEFORE);
+    run(&desk.store, "change 1 --fee yes").expect(0);
+    run(&desk.store, "change 1 --tracked yes").expect(1).says("cannot be a fee and also be tracked");
+}
