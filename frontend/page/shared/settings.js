@@ -9,6 +9,7 @@ const STORAGE_KEY = "shop";
 /** The delay between a change in the store and re-reading the settings. The change stream has no event for settings. */
 const REFRESH_MS = 5000;
 const EXAMPLE_TOPICS = ["Distributed_systems", "Graduate_School"];
+const EXAMPLE_BOOKS = 7;
 const DEFAULT_LOW_STOCK = 5;
 
 /** @type {Set<() => void>} */
@@ -72,6 +73,9 @@ export function detectExamples(topics, total) {
   const examples = EXAMPLE_TOPICS.reduce((sum, topic) => sum + (topics.get(topic) ?? 0), 0);
   update({ hasExamples: 2 * examples > total });
 }
+
+/** @type {(item: {item_number: number, topic: string}) => boolean} */
+export const isExampleBook = ({ item_number, topic }) => item_number <= EXAMPLE_BOOKS && EXAMPLE_TOPICS.includes(topic);
 
 /** @param {() => void} listener called when the name, the wording or the currency has changed */
 export function onSettings(listener) {

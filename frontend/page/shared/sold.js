@@ -28,6 +28,7 @@ import { money } from "./settings.js";
  * @property {number} [returned_total]
  * @property {number} [refunded]
  * @property {Part[]} [parts]
+ * @property {boolean} [fee]
  */
 
 /** @typedef {import("../admin/types.js").Order} Order */
@@ -51,6 +52,17 @@ export const keptOfPart = (line, { quantity, returned = 0 }) => line.quantity * 
 /** @type {(line: SoldLine) => number} The units, or the complete kits, that can still be returned. */
 export const keptOf = (line) =>
   Math.min(...partsOf(line).map((part) => Math.floor(keptOfPart(line, part) / part.quantity)));
+
+/**
+ * Says whether a line of an order or hold waits for units that are promised or owed. Returns "" if it does not.
+ * @type {(purchase: Pick<Order, "waiting_for">, line: SoldLine) => string}
+ */
+export function waitingText({ waiting_for = [] }, line) {
+  const absent = waiting_for.filter((units) => partsOf(line).some((part) => part.item_number === units.item_number));
+  const units = absent.reduce((sum, { quantity }) => sum + quantity, 0);
+  if (units === 0) return "";
+  return !line.parts && units < line.quantity ? `${count(units)} waiting for stock` : "Waiting for stock";
+}
 
 /** @type {(part: Pick<Part, "item_number" | "title">) => string} */
 export const partTitle = ({ title, item_number }) => title ?? `Item #${item_number}`;

@@ -1,7 +1,8 @@
 //! Distinguishes "sold out" from "all units are held by other customers". An item's `quantity` is 0 in both cases, so
-//! the item's held units must be read too.
+//! the item's held units must be read too. The same read tells promised units from those on the shelf.
 
 import { ask } from "../shared/api.js";
+import { hasShipments } from "../shared/settings.js";
 import { available } from "../shared/variants.js";
 
 /**
@@ -14,15 +15,17 @@ const RECOUNT_MS = 3000;
 /** The most items to read in one request. The server treats a longer list as an expensive read. */
 const BATCH = 100;
 
+/** @typedef {Item & {held: number, preorder?: number}} Stocked */
+
 /**
- * Reads each item's unsold (available plus held) units. Items that cannot be read are omitted.
- * @type {(numbers: number[]) => Promise<Map<number, number>>}
+ * Reads items with their stock. Items that cannot be read are omitted.
+ * @type {(numbers: number[]) => Promise<Map<number, Stocked>>}
  */
-async function readUnsold(numbers) {
+async function readStock(numbers) {
   const list = await ask(`/v1/items?numbers=${numbers}&stock=true&attributes=false`).catch(() => null);
-  /** @type {(Item & {held: number})[]} */
+  /** @type {Stocked[]} */
   const items = list?.status === 200 ? list.data.items : [];
-  return new Map(items.map((item) => [item.item_number, item.quantity + item.held]));
+  return new Map(items.map((item) => [item.item_number, item]));
 }
 
 export class Availability {
@@ -31,6 +34,8 @@ export class Availability {
    * @type {Map<number, {unsold: number | null, revision: number, at: number}>}
    */
   #counts = new Map();
+  /** @type {Map<number, {stock?: Stocked, at: number}>} The last reading of each item's promised units. */
+  #promises = new Map();
   /** @type {Map<number, number>} The items to read, each with its revision. */
   #pending = new Map();
   #isReading = false;
@@ -62,12 +67,31 @@ export class Availability {
     if (item.parts) return this.#ownUnits(number) > 0 ? "mine" : "unknown";
     const known = this.#counts.get(number);
     if (known?.unsold === 0 && known.revision === item.revision) return "sold-out";
-    if (!known || known.unsold === 0 || performance.now() - known.at > RECOUNT_MS) {
-      this.#pending.set(number, item.revision);
-      if (!this.#isReading) this.#readAll().catch(reportError);
-    }
+    if (!known || known.unsold === 0 || performance.now() - known.at > RECOUNT_MS) this.#read(item);
     if (!known?.unsold) return "unknown";
     return this.#ownUnits(number) > 0 ? "mine" : "held";
+  }
+
+  /**
+   * Returns how many of an item's available units are on a shelf, or `undefined` until that is known. `isSettled` is
+   * false if the caller should ask again soon: the arrival of promised units leaves the item's `quantity` as it is.
+   * @param {Item} item
+   * @returns {{units?: number, isSettled: boolean}}
+   */
+  onShelf(item) {
+    const left = available(item);
+    if (!hasShipments() || left === 0 || left === Infinity) return { units: left, isSettled: true };
+    const { stock, at = -Infinity } = this.#promises.get(item.item_number) ?? {};
+    const isSettled = stock !== undefined && !stock.preorder && stock.quantity >= left && stock.revision >= item.revision;
+    if (!isSettled && performance.now() - at > RECOUNT_MS) this.#read(item);
+    // Sales take the units on the shelf first, so a reading outlasts them. New units may be of either kind.
+    return { units: stock && stock.quantity >= left ? Math.max(left - (stock.preorder ?? 0), 0) : undefined, isSettled };
+  }
+
+  /** @param {Item} item */
+  #read({ item_number, revision }) {
+    this.#pending.set(item_number, revision);
+    if (!this.#isReading) this.#readAll().catch(reportError);
   }
 
   /**
@@ -80,9 +104,11 @@ export class Availability {
     await Promise.resolve();
     while (this.#pending.size > 0) {
       const batch = [...this.#pending].slice(-BATCH);
-      const unsold = await readUnsold(batch.map(([number]) => number));
+      const items = await readStock(batch.map(([number]) => number));
       for (const [number, revision] of batch) {
-        this.#counts.set(number, { unsold: unsold.get(number) ?? null, revision, at: performance.now() });
+        const stock = items.get(number);
+        this.#counts.set(number, { unsold: stock ? stock.quantity + stock.held : null, revision, at: performance.now() });
+        this.#promises.set(number, { stock, at: performance.now() });
         this.#pending.delete(number);
       }
       this.#onChange();

@@ -11,6 +11,12 @@ import { available, fullTitle, variantName } from "../shared/variants.js";
 /** The stock is read this often, because other customers hold units and buy them. */
 const STOCK_EVERY_MS = 3000;
 
+/** @type {(stock: {available: number, preorder?: number}) => string} */
+function availableText({ available: units, preorder }) {
+  if (!preorder) return count(units);
+  return units > preorder ? `${count(units - preorder)} now, and ${count(preorder)} to preorder` : `${count(units)} to preorder`;
+}
+
 export class Book {
   #number = null;
   /** `{available, held, per_customer}`, or `null` before the first answer. */
@@ -134,7 +140,7 @@ export class Book {
       fact("Price", money(item.cost)),
       ...Object.entries(item.options ?? {}).map(([name, value]) => fact(name, value)),
       item.parts ? fact("Contains", partsText(item.parts)) : "",
-      fact("Available", item.tracked === false ? "Yes" : count(this.#stock?.available ?? item.quantity)),
+      fact("Available", item.tracked === false ? "Yes" : availableText(this.#stock ?? { available: item.quantity })),
       this.#stock?.held ? fact("On hold for customers", count(this.#stock.held)) : "",
       this.#stock?.per_customer ? fact("Most for each customer", count(this.#stock.per_customer)) : "",
       fact("Category", topicName(item.topic)),

@@ -4,7 +4,7 @@ import { FRESH_MS } from "./catalogue.js";
 import { byId, count, eachFrame, h, isolated, many, setAttr, setText } from "../shared/dom.js";
 import { pictureFrame, pictureOf, showPicture } from "../shared/pictures.js";
 import { Search } from "./search.js";
-import { goods, lowStock, money } from "../shared/settings.js";
+import { goods, isExampleBook, lowStock, money } from "../shared/settings.js";
 import { countdown } from "./store-clock.js";
 import { Topics } from "./topics.js";
 import { available, byProduct, fullTitle, productTitle, variantName } from "../shared/variants.js";
@@ -19,6 +19,16 @@ const UNAVAILABLE = {
   "sold-out": ["Sold out", "none"],
   unknown: ["None available", "low"],
 };
+
+/**
+ * What a row says of an item with `left` available units, of which `onShelf` are not merely promised, and its colour.
+ * @type {(left: number, onShelf?: number) => string[]}
+ */
+function stockLabel(left, onShelf) {
+  if (left === Infinity || onShelf === undefined) return ["Available", "good"];
+  if (onShelf === 0) return ["Preorder", "soon"];
+  return onShelf === left && left <= lowStock() ? [`Only ${left} left`, "low"] : [`${count(onShelf)} in stock`, "good"];
+}
 
 export class Books {
   #rows = new Map();
@@ -126,6 +136,7 @@ export class Books {
     if (!catalogue.isLoaded) text = found > 0 ? `${goods(found)} so far, loading` : "Loading the catalogue";
     setText(byId("found"), text);
     this.#showSource();
+    byId("examples").hidden = catalogue.items.size === 0 || ![...catalogue.items.values()].every(isExampleBook);
     const notice = byId("list-notice");
     notice.hidden = !catalogue.isPartial;
     setText(notice, catalogue.isPartial ? `This catalogue is large: ${goods(catalogue.items.size)} are here. Searches find the others on the servers.` : "");
@@ -223,10 +234,9 @@ export class Books {
     setText(row.title, variants.length > 1 ? productTitle(item) : fullTitle(item));
     setText(row.topic, this.topics.nameOf(item.topic));
     setText(row.cost, money(item.cost));
-    const [why, level] = UNAVAILABLE[this.basket.waiting.availabilityOf(item)] ?? [];
-    const stock = left <= lowStock() ? `Only ${left} left` : left === Infinity ? "Available" : `${count(left)} in stock`;
-    setText(row.stock, item.opens_at ? countdown(item.opens_at) : (why ?? stock));
-    setAttr(row.stock, "data-level", level ?? (left <= lowStock() ? "low" : "good"));
+    const [stock, level] = UNAVAILABLE[this.basket.waiting.availabilityOf(item)] ?? stockLabel(left, this.basket.waiting.onShelfOf(item));
+    setText(row.stock, item.opens_at ? countdown(item.opens_at) : stock);
+    setAttr(row.stock, "data-level", level);
     const inBasket = this.basket.quantityOf(item.item_number);
     const wait = this.basket.waiting.actionFor(item);
     setText(row.add, wait || (inBasket > 0 ? `In basket: ${count(inBasket)}` : "Add"));

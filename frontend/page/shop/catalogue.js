@@ -185,7 +185,8 @@ export class Catalogue {
       const number = item.item_number;
       const known = this.items.get(number);
       if (this.#withdrawn.has(number) || (known?.readAt ?? this.#offSale.get(number)) >= item.revision) continue;
-      if (item.on_sale === false) {
+      // A fee, such as postage, is added by a checkout and is no product to choose.
+      if (item.on_sale === false || item.fee) {
         this.#hide(number, item.revision);
         continue;
       }

@@ -3,7 +3,7 @@
 import { count, h, isolated, setAttr, setText, singleClick } from "../shared/dom.js";
 import { Hold, isPlace } from "./hold.js";
 import { money, noun, onSettings } from "../shared/settings.js";
-import { partsText } from "../shared/sold.js";
+import { partsText, waitingText } from "../shared/sold.js";
 import { lineTitle } from "../shared/variants.js";
 
 /** How often the page asks the store how long the hold lasts. */
@@ -30,6 +30,8 @@ export class HoldBox {
   #hold;
   /** The hold whose lines are shown. */
   #shown = "";
+  /** The units that waited for stock when the lines were drawn. */
+  #waiting = "";
 
   /**
    * `onChange()` is called when something must be drawn, `onEnd(end)` when the hold has ended otherwise than by time,
@@ -88,9 +90,10 @@ export class HoldBox {
       const lines = hold.lines.map((one) => (one.item_number === line.item_number ? { ...one, quantity: one.quantity - 1 } : one));
       this.onKeep(lines.filter(({ quantity }) => quantity > 0));
     });
+    const waits = waitingText(this.saved.hold, line);
     return h("li", {},
       h("div", {}, `${count(line.quantity)} × ${isolated(lineTitle(line))}`, h("span", {}, ` at\u00a0${money(line.unit_cost, this.saved.hold?.currency)}`),
-        line.parts && h("span", { class: "parts" }, `Each: ${partsText(line.parts)}`)),
+        line.parts && h("span", { class: "parts" }, `Each: ${partsText(line.parts)}`), waits && h("span", { class: "waits" }, waits)),
       canShrink && h("button", { type: "button", "aria-label": `Hold one less of ${lineTitle(line)}`, onclick }, "−"));
   }
 
@@ -137,8 +140,10 @@ export class HoldBox {
     if (!hold || isPlace(hold)) return this.box.replaceChildren();
     const isTurn = !this.onKeep;
     if (!this.box.firstChild) this.box.append(...this.parts);
-    if (this.#shown !== hold.id) {
+    const waiting = JSON.stringify(hold.waiting_for ?? []);
+    if (this.#shown !== hold.id || this.#waiting !== waiting) {
       this.#shown = hold.id;
+      this.#waiting = waiting;
       const canShrink = !isTurn && (hold.lines.length > 1 || hold.lines[0].quantity > 1);
       this.lines.replaceChildren(...hold.lines.map((line) => this.#line(line, canShrink)));
     }

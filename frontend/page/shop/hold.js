@@ -4,6 +4,7 @@
 //! So the hold is let go before the page says that nothing was bought.
 
 import { tryOnce } from "../shared/api.js";
+import { hasShipments } from "../shared/settings.js";
 import { ownOrders } from "./saved.js";
 import { isBarred, isRecent, Sender, settled } from "./sending.js";
 
@@ -96,6 +97,8 @@ export class Hold {
     const { hold, end } = this.saved;
     if (hold?.id !== this.#known) this.barredBy = "";
     if (hold) {
+      // Only a read says which of a new hold's units wait for stock.
+      if (hold.id !== this.#known && hasShipments()) this.#isUnsure = true;
       this.#known = hold.id;
       this.#sender.run().catch(reportError);
     } else if (end && end.key === this.#known) {
@@ -158,6 +161,7 @@ export class Hold {
       this.#isUnsure = false;
       const now = heldState(data);
       if (!wish && Math.abs(now.until - hold.until) < SAME_MS) now.until = hold.until;
+      if (!wish) now.waiting_for = data.waiting_for;
       // A hold from a waiting list can be extended once.
       if (wish === "extend" && now.ticket) now.isClaimed = true;
       this.#change(now);

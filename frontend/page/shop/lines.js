@@ -76,8 +76,9 @@ export class Lines {
     const cost = h("span", { class: "cost" });
     const dearer = h("span", { class: "dearer" });
     const note = h("span", { class: "note" });
-    const element = h("li", {}, title, h("span", { class: "stepper" }, less, quantity, more), cost, dearer, note);
-    return { element, title, less, more, quantity, cost, dearer, note, lowest: Infinity, shown: null };
+    const preorder = h("span", { class: "waits" });
+    const element = h("li", {}, title, h("span", { class: "stepper" }, less, quantity, more), cost, dearer, note, preorder);
+    return { element, title, less, more, quantity, cost, dearer, note, preorder, lowest: Infinity, shown: null };
   }
 
   /** Returns the cost of the line. */
@@ -98,6 +99,8 @@ export class Lines {
     setText(row.dearer, item?.cost > known ? `${money(item.cost)} each now, not ${money(known)}` : "");
     setAttr(row.element, "data-short", quantity > left || wasShort);
     setText(row.note, item?.opens_at ? "Its sale has not opened yet" : quantity > left ? (left === 0 ? none : `Only ${count(left)} left`) : "");
+    const onShelf = (item && quantity <= left ? this.waiting.onShelfOf(item) : undefined) ?? Infinity;
+    setText(row.preorder, quantity > onShelf ? `Preorder${onShelf > 0 ? `: only ${count(onShelf)} in stock now` : ""}` : "");
     return item ? item.cost * quantity : NaN;
   }
 }

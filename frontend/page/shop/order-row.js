@@ -4,7 +4,7 @@ import { ask, tryOnce } from "../shared/api.js";
 import { clock, count, h, isolated, setAttr, setText, singleClick } from "../shared/dom.js";
 import { insist, settled } from "./sending.js";
 import { goods, money, noun } from "../shared/settings.js";
-import { keptOf, priceText, soldLines } from "../shared/sold.js";
+import { keptOf, priceText, soldLines, waitingText } from "../shared/sold.js";
 import { lineTitle } from "../shared/variants.js";
 
 /** The refusals that only the shop's staff can answer, because they ask where the goods are. */
@@ -77,7 +77,7 @@ export class OrderRow {
     const hadFocus = this.element.contains(document.activeElement);
     const left = sum(order.lines) - returnedBooks(order);
     this.lines.replaceChildren(...soldLines(order).map((line, index) => this.#line(line, index)));
-    setText(this.units, goods(sum(soldLines(order))));
+    setText(this.units, goods(sum(soldLines(order).filter(({ fee }) => !fee))));
     setText(this.refunded, order.refunded ? `${money(order.refunded, order.currency)} refunded` : "");
     this.refunded.hidden = !order.refunded;
     setText(this.total, money(order.total, order.currency));
@@ -98,8 +98,9 @@ export class OrderRow {
     const isLeft = this.#isOpen && keptOf(line) > 0;
     const back = ({ returned }) => returned > 0 && h("b", {}, ` ${count(returned)}\u00a0returned`);
     const parts = line.parts?.map((part) => h("span", { class: "parts" }, `${count(line.quantity * part.quantity)} × ${isolated(part.title)}`, back(part)));
+    const waits = waitingText(this.order, line);
     return h("li", {},
-      h("div", {}, `${count(line.quantity)} × ${isolated(title)}`, h("span", {}, ` ${priceText(line, this.order.currency)}`), back(line), parts),
+      h("div", {}, `${count(line.quantity)} × ${isolated(title)}`, h("span", {}, ` ${priceText(line, this.order.currency)}`), back(line), parts, waits && h("span", { class: "waits" }, waits)),
       isLeft && h("button", { type: "button", "aria-label": `Return one of ${title}`, "aria-disabled": this.#isSending && "true", onclick: singleClick(() => this.#returnOne(line, index)) }, "Return one"));
   }
 

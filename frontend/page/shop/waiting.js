@@ -53,6 +53,16 @@ export class Waiting {
     return [...this.#places.values()].some((place) => place.isInDoubt);
   }
 
+  /**
+   * Returns how many of an item's available units are not merely promised, or `undefined` until that is known.
+   * @param {Item} item
+   */
+  onShelfOf(item) {
+    const { units, isSettled } = this.#availability.onShelf(item);
+    if (!isSettled) this.#isTimed = true;
+    return units;
+  }
+
   /** @param {Item} item */
   availabilityOf(item) {
     const state = this.#availability.of(item);

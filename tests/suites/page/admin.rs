@@ -15,6 +15,7 @@ mod looks;
 mod navigation;
 mod orders;
 mod packing;
+mod preorders;
 mod product_form;
 mod products;
 mod questions;

@@ -11,17 +11,21 @@ import { actions, button } from "../ui/widgets.js";
 
 /**
  * Something that a code or a name can mean. `add` adds one unit and returns a confirmation, or throws `Invalid`.
- * @typedef {{name: string, detail: string, add: () => string}} Choice
+ * `isShort` says afterwards whether the store lacks that unit.
+ * @typedef {{name: string, detail: string, add: () => string, isShort?: () => boolean}} Choice
  */
 /**
  * @typedef {object} Source
  * @property {(code: string) => Promise<Choice[]>} byCode
- * @property {(text: string, signal?: AbortSignal) => Promise<Choice[]>} byName
+ * @property {(text: string, signal?: AbortSignal) => Promise<Choice[]>} byName the best match first. More than
+ *   `MAX_CHOICES` are not shown, but tell the user to type more
  * @property {(text: string) => string} unknown the message for a text that means nothing
  */
+/** @typedef {{choices: Choice[], isSure: boolean, isCut?: boolean}} Found */
 
 const TYPING_PAUSE_MS = 150;
 export const MAX_CHOICES = 8;
+const MORE = "More items match. Type more words, such as the author or the brand.";
 
 /** @type {(text: string) => string} */
 const plain = (text) => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
@@ -110,24 +114,22 @@ export class CodeEntry {
     });
   }
 
-  /** @type {(text: string, isTyped: boolean) => Promise<{choices: Choice[], isSure: boolean}>} */
+  /** @type {(text: string, isTyped: boolean) => Promise<Found>} */
   async #find(text, isTyped) {
     const exact = await this.#source.byCode(text);
     if (exact.length > 0 || !isTyped) return { choices: exact, isSure: exact.length === 1 };
     const choices = await this.#source.byName(text);
     // The search forgives typing errors, so a single result may still be another product.
-    return { choices, isSure: choices.length === 1 && hasWords(choices[0].name, text) };
+    return { choices, isSure: choices.length === 1 && hasWords(choices[0].name, text), isCut: choices.length > MAX_CHOICES };
   }
 
-  /**
-   * @type {(text: string, isTyped: boolean, lookup: Promise<{choices: Choice[], isSure: boolean}>) => Promise<void>}
-   */
+  /** @type {(text: string, isTyped: boolean, lookup: Promise<Found>) => Promise<void>} */
   async #take(text, isTyped, lookup) {
     try {
-      const { choices, isSure } = await lookup;
+      const { choices, isSure, isCut } = await lookup;
       await scannerIdle();
       if (isSure) this.#add(choices[0]);
-      else this.#ask(choices.length ? `Which one is “${text}”?` : this.#source.unknown(text), choices);
+      else this.#ask(choices.length ? `Which one is “${text}”?` : this.#source.unknown(text), choices, undefined, isCut);
     } catch (error) {
       if (error instanceof Invalid) return this.#ask(error.message);
       if (!(error instanceof Problem)) throw error;
@@ -136,19 +138,19 @@ export class CodeEntry {
   }
 
   /** @param {Choice} choice */
-  #add({ add }) {
+  #add({ add, isShort }) {
     this.isEdited = true;
     try {
       setText(this.#status, isolateQuoted(add()));
-      sound("good");
+      sound(isShort?.() ? "warn" : "good");
     } catch (error) {
       if (!(error instanceof Invalid)) throw error;
       this.#ask(error.message);
     }
   }
 
-  /** @type {(question: string, choices?: Choice[], retry?: () => void) => void} */
-  #ask(question, choices = [], retry = undefined) {
+  /** @type {(question: string, choices?: Choice[], retry?: () => void, isCut?: boolean) => void} */
+  #ask(question, choices = [], retry = undefined, isCut = false) {
     const close = () => {
       doubt.remove();
       this.input.focus();
@@ -160,12 +162,18 @@ export class CodeEntry {
     };
     const doubt = h("div", { class: "notice" },
       h("p", {}, isolateQuoted(question)),
-      choices.length > 0 && h("div", { class: "line-choices" }, choices.map((choice) => this.#button(choice, close))),
+      choices.length > 0 && h("div", { class: "line-choices" }, this.#buttons(choices, close, isCut)),
       actions(retry && button("Look up again", again), button("Leave it out", close)));
     this.#doubts.append(doubt);
     doubt.scrollIntoView({ block: "nearest" });
     setText(this.#status, "");
     sound(choices.length ? "warn" : "bad");
+  }
+
+  /** @type {(choices: Choice[], close: () => void, isCut: boolean) => HTMLElement[]} */
+  #buttons(choices, close, isCut) {
+    const buttons = (isCut ? choices.slice(0, MAX_CHOICES) : choices).map((choice) => this.#button(choice, close));
+    return isCut ? [...buttons, h("p", { class: "hint" }, MORE)] : buttons;
   }
 
   /** @type {(choice: Choice, close: () => void) => HTMLElement} */
@@ -201,7 +209,7 @@ export class CodeEntry {
   /** @param {Choice[]} choices */
   #offer(choices) {
     if (this.#suggestions.contains(document.activeElement)) this.input.focus();
-    this.#suggestions.replaceChildren(...choices.map((choice) => this.#button(choice, () => this.#takeText())));
+    this.#suggestions.replaceChildren(...this.#buttons(choices, () => this.#takeText(), choices.length > MAX_CHOICES));
     this.#suggestions.hidden = choices.length === 0;
   }
 

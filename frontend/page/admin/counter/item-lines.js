@@ -6,11 +6,13 @@ import { partTitle } from "../../shared/sold.js";
 import { fullTitle } from "../../shared/variants.js";
 import { MAX_UNITS, amountField, inputOf, invalid, unitsField } from "../ui/fields.js";
 import { decimal } from "../ui/format.js";
-import { findItems } from "../ui/item-search.js";
+import { itemDetails } from "../ui/item-details.js";
+import { suggestItems } from "../ui/item-search.js";
 import { findByCode, findByNumbers } from "../scan/lookup.js";
 import { button } from "../ui/widgets.js";
 import { CodeEntry, MAX_CHOICES } from "./code-entry.js";
 import { announce, lineRow } from "./line-form.js";
+import { claimsOn, sellable, stockText } from "./supply.js";
 
 /** @typedef {import("../ui/fields.js").Field} Field */
 /**
@@ -19,8 +21,15 @@ import { announce, lineRow } from "./line-form.js";
  */
 /** @typedef {{item: Item, quantity: number, total?: number}} Line */
 /**
- * @typedef {{item: Item, units: Field, total?: Field, detail: HTMLElement, amount: HTMLElement, element: HTMLElement}}
- * Row
+ * @typedef {object} Row
+ * @property {Item} item
+ * @property {Field} units
+ * @property {Field} [total]
+ * @property {HTMLElement} detail
+ * @property {HTMLElement} shortage
+ * @property {HTMLElement} amount
+ * @property {HTMLElement} element
+ * @property {{key: string, text: string}} [claims] who has the units that the line lacks
  */
 
 /** The store's limits for the lines of an order and the parts of a kit. */
@@ -45,14 +54,17 @@ export class ItemLines {
   #list = h("div", { class: "line-rows" });
   #purpose;
   #hasTotals;
+  /** @type {import("./supply.js").Terms} */
+  #terms = {};
   entry = new CodeEntry({
     byCode: async (code) => {
       const { items } = await findByCode(code);
-      return items.map((item) => this.#choice(item));
+      return items.map((item) => this.#choice(item, items));
     },
     byName: async (q, signal = new AbortController().signal) => {
-      const { rows } = await findItems({ q, attributes: "false", limit: MAX_CHOICES }, signal);
-      return rows.map((item) => this.#choice(item));
+      // One more than is shown tells the entry that there are more.
+      const { rows } = await suggestItems(q, MAX_CHOICES + 1, signal);
+      return rows.map((item) => this.#choice(item, rows));
     },
     unknown: (text) => `No item matches “${text}”.`,
   });
@@ -98,10 +110,22 @@ export class ItemLines {
     for (const row of this.#rows) {
       const latest = items.find((item) => item.item_number === row.item.item_number) ?? row.item;
       if (latest.cost !== row.item.cost && !hasTypedAmount(row)) changed.push(latest);
-      row.item = latest;
+      // This read leaves the attributes out.
+      row.item = { ...latest, attributes: row.item.attributes };
     }
     announce(this.element);
     return changed;
+  }
+
+  /** @param {import("./supply.js").Terms} terms how the sale takes its units, which decides what is available */
+  setTerms(terms) {
+    this.#terms = terms;
+    this.#draw();
+  }
+
+  /** @type {(number: number) => boolean} Whether an item's line says who has its units. */
+  hasClaims(number) {
+    return this.#rows.some(({ item, claims }) => item.item_number === number && claims?.text);
   }
 
   /** @type {(number: number) => string | undefined} */
@@ -111,10 +135,20 @@ export class ItemLines {
     return found && fullTitle(found);
   }
 
-  /** @type {(item: import("../types.js").Item) => import("./code-entry.js").Choice} */
-  #choice(item) {
-    const detail = [item.sku && isolated(item.sku), money(item.cost), item.on_sale === false && "hidden"].filter(Boolean).join(" · ");
-    return { name: fullTitle(item), detail, add: () => this.#add(item) };
+  /**
+   * @param {import("../types.js").Item} item
+   * @param {import("../types.js").Item[]} all the items that are offered together
+   * @returns {import("./code-entry.js").Choice}
+   */
+  #choice(item, all) {
+    const detail = [...itemDetails(item, all).map(isolated), item.sku && isolated(item.sku), money(item.cost), stockText(item, this.#terms), item.on_sale === false && "hidden"].filter(Boolean).join(" · ");
+    return { name: fullTitle(item), detail, add: () => this.#add(item), isShort: () => this.#isShort(item) };
+  }
+
+  /** @type {(item: import("../types.js").Item) => boolean} Whether the order has more of an item than is available. */
+  #isShort(item) {
+    const rows = this.#rows.filter((row) => row.item.item_number === item.item_number);
+    return this.#purpose === "order" && rows.reduce((sum, { units }) => sum + (units.peek?.() ?? 0), 0) > sellable(item, this.#terms);
   }
 
   /** @type {(item: Item) => string} */
@@ -148,10 +182,31 @@ export class ItemLines {
     setAttr(remove, "aria-label", `Remove ${name}`);
     const detail = h("p", { class: "hint" });
     const amount = h("p", { class: "line-amount" });
-    const row = { item, units, total, detail, amount, element: lineRow(name, detail, units.element, total?.element ?? amount, remove) };
+    const shortage = h("p", { class: "line-shortage", role: "alert" });
+    const row = { item, units, total, detail, shortage, amount, element: lineRow(name, detail, units.element, total?.element ?? amount, remove, shortage) };
     this.#rows.push(row);
     this.#list.append(row.element);
     return row;
+  }
+
+  /** @param {Row} row */
+  #drawShortage(row) {
+    // The lines of an order have whole items, because each was looked up.
+    const item = /** @type {import("../types.js").Item} */ (row.item);
+    const { at } = this.#terms;
+    const key = JSON.stringify([at, item]);
+    if (!this.#isShort(item)) row.claims = undefined;
+    else if (row.claims?.key !== key) {
+      const claims = { key, text: "" };
+      row.claims = claims;
+      claimsOn(item, at).then((text) => {
+        claims.text = text;
+        this.#drawShortage(row);
+      }).catch(reportError);
+    }
+    const isNew = row.claims && !row.shortage.textContent;
+    setText(row.shortage, row.claims ? `Not enough: ${stockText(item, this.#terms)}. ${row.claims.text}`.trim() : "");
+    if (isNew) row.shortage.scrollIntoView({ block: "nearest" });
   }
 
   #draw() {
@@ -159,7 +214,8 @@ export class ItemLines {
       const { item, units, total, detail, amount } = row;
       const quantity = units.peek?.() ?? 0;
       const warning = this.#purpose === "order" && item.on_sale === false && "hidden, so it cannot be sold";
-      setText(detail, [item.sku && isolated(item.sku), item.cost !== undefined && `${money(item.cost)} each`, warning].filter(Boolean).join(" · "));
+      setText(detail, [...itemDetails(item).map(isolated), item.sku && isolated(item.sku), item.cost !== undefined && `${money(item.cost)} each`, warning].filter(Boolean).join(" · "));
+      this.#drawShortage(row);
       const sum = amountOf(row);
       setText(amount, sum === undefined ? "–" : money(sum));
       if (total) inputOf(total).placeholder = decimal(BigInt(item.cost ?? 0) * BigInt(quantity), currency().decimals);

@@ -27,7 +27,7 @@ const HABITS_KEY = "admin-counter";
 /** The value of "Sold from" while the remembered location cannot sell. No location's code has this character. */
 const UNCHOSEN = "?";
 
-/** @returns {Habits} the choices of this browser's last sale */
+/** @returns {Habits} the choices that were last made in this browser */
 function habits() {
   try {
     return { ...JSON.parse(localStorage.getItem(HABITS_KEY) ?? "{}") };
@@ -73,6 +73,10 @@ function sourceField(usual) {
     // Falling back to any location would take the units from a shelf that nobody chose.
     const isGone = usual && selling.every(({ code }) => code !== usual);
     const field = selectField("location", "Sold from", isGone ? [[UNCHOSEN, "Choose a location…"], ...choices] : choices, isGone ? UNCHOSEN : usual);
+    field.element.addEventListener("change", () => {
+      if (field.read() !== UNCHOSEN) keepHabits({ ...habits(), location: field.read() ?? undefined });
+      announce(element);
+    });
     element.replaceChildren(field.element);
     element.hidden = false;
     announce(element);
@@ -100,6 +104,13 @@ export function newOrder({ exchange, scans = [], intro } = {}) {
     channelField,
   ];
   const handedOver = hasShipments() ? checkField("shipped", "Handed over already", usual.shipped === true, "Then nothing is left to ship.") : undefined;
+  const terms = h("div", { class: "fields sale-terms" }, [source, handedOver, discount, ...fields].map((field) => field?.element));
+  const tellLines = () => {
+    const at = source.element.querySelector("select")?.value;
+    lines.setTerms({ at: at === UNCHOSEN ? undefined : at, isHandedOver: handedOver?.read() });
+  };
+  terms.addEventListener("input", tellLines);
+  tellLines();
   let shown = 0;
 
   const amounts = () => {
@@ -113,10 +124,10 @@ export function newOrder({ exchange, scans = [], intro } = {}) {
     // The remembered choices may be scrolled out of sight, so repeat them.
     const place = source.element.querySelector("option:checked:not([value=''])")?.textContent;
     const goods = [handedOver && (handedOver.read() ? "Handed over" : "To ship"), place && isolated(place)].filter(Boolean).join(", ");
-    const terms = [["Channel", channelField.read()?.toLowerCase()], ["Goods", goods]];
-    if (!(off <= sum)) return [...terms, ["Total", "–"]];
+    const choices = [["Channel", channelField.read()?.toLowerCase()], ["Goods", goods]];
+    if (!(off <= sum)) return [...choices, ["Total", "–"]];
     return [
-      ...terms,
+      ...choices,
       ["Before the discount", off > 0 && money(sum)],
       ["Discount", off > 0 && balance(-off)],
       ["Total", money(sum - off)],
@@ -145,8 +156,8 @@ export function newOrder({ exchange, scans = [], intro } = {}) {
     keepHabits({ shipped, location, channel });
     shown = sum - off;
     const note = exchange && `Exchange for order ${exchange.order.id}`;
-    const terms = { ...names, channel, note, discount: off || undefined, shipped: shipped || undefined, locations: location && [location] };
-    const body = { lines: chosen.map((line) => requestLine(line, may("price"))), ...terms };
+    const details = { ...names, channel, note, discount: off || undefined, shipped: shipped || undefined, locations: location && [location] };
+    const body = { lines: chosen.map((line) => requestLine(line, may("price"))), ...details };
     return twin.resolve({ method: "POST", path: "/v1/orders", body, done: "Placed the order." });
   };
   /** @type {(order: Order, late: string[]) => void} */
@@ -167,7 +178,7 @@ export function newOrder({ exchange, scans = [], intro } = {}) {
   const dialog = openLineForm(lines.entry, sums, {
     title: exchange ? `Exchange for order ${orderName(exchange.order)}` : "New order",
     intro,
-    fields: [twin, lines, ...(discount ? [discount] : []), ...fields, source, ...(handedOver ? [handedOver] : [])],
+    fields: [twin, lines, { element: terms }],
     submit: "Place order",
     write: () => {
       // Read the fields before they are locked, so that an invalid one can take the focus.
@@ -178,11 +189,12 @@ export function newOrder({ exchange, scans = [], intro } = {}) {
     explain: async (problem) => {
       const changed = problem.code === "price-changed" ? await lines.refresh().catch(() => []) : [];
       if (changed.length) return priceChanged(changed);
-      const cause = causeOfRefusal(problem, (number) => lines.titleOf(number), !source.element.hidden);
+      const cause = causeOfRefusal(problem, (number) => lines.titleOf(number), !source.element.hidden, lines.hasClaims(problem.facts.item_number));
       return cause && `Not placed: ${cause}`;
     },
     onDone: finish,
   });
+  dialog.classList.add("sale-form");
   dialog.querySelector("#admin-dialog-intro")?.classList.add("notice");
   scans.forEach((code) => lines.entry.scan(code));
 }

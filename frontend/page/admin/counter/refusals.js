@@ -8,9 +8,10 @@ import { dateTime } from "../ui/format.js";
  * @param {import("../store/requests.js").Problem} problem
  * @param {(number: number) => string | undefined} titleOf
  * @param {boolean} hasLocations whether the form has the field "Sold from"
+ * @param {boolean} isClaimed whether the item's line says who has its units
  * @returns {string | undefined} nothing if the store's own text must do
  */
-export function causeOfRefusal({ code, facts }, titleOf, hasLocations) {
+export function causeOfRefusal({ code, facts }, titleOf, hasLocations, isClaimed) {
   if (code === "no-such-location" || code === "never-sells") return "that location was removed, or has stopped selling. Choose another under “Sold from”.";
   const title = titleOf(facts.item_number);
   const kit = titleOf(facts.kit);
@@ -23,7 +24,8 @@ export function causeOfRefusal({ code, facts }, titleOf, hasLocations) {
       const shortage = `the order needs ${count(facts.wanted)} of ${name}, with ${count(facts.left)} available`;
       // Units that are held, or recorded at another location, are on a shelf without being a reason to count it.
       const held = facts.held ? ` and ${count(facts.held)} held for other customers` : "";
-      return `${shortage}${held}. ${hasLocations ? "Check “Sold from”. " : ""}If the shelf has more, count it.`;
+      const advice = isClaimed ? "Its line says who has the rest, which may still be on the shelf. Count it only if there are more." : "If the shelf has more, count it.";
+      return `${shortage}${held}. ${hasLocations ? "Check “Sold from”. " : ""}${advice}`;
     }
     case "not-on-sale":
       return `${name} is hidden. Remove its line, or make it active.`;

@@ -2,7 +2,7 @@
 
 import { count, h } from "../../shared/dom.js";
 import { money } from "../../shared/settings.js";
-import { partsText, soldLines } from "../../shared/sold.js";
+import { partsText, soldLines, waitingText } from "../../shared/sold.js";
 import { hasTokens, may } from "../store/access.js";
 import { openForm } from "../ui/dialogs.js";
 import { duration } from "../ui/format.js";
@@ -11,7 +11,7 @@ import { itemFilter } from "../ui/item-search.js";
 import { Filters, PAGE_SIZE, pagedList } from "../ui/lists.js";
 import { contents, customerOf } from "../orders/purchases.js";
 import { getRows } from "../store/requests.js";
-import { button, muted, table, titleBar, variantLink } from "../ui/widgets.js";
+import { badge, button, muted, table, titleBar, variantLink } from "../ui/widgets.js";
 
 /** @typedef {import("../types.js").Hold} Hold */
 /** @typedef {import("../ui/widgets.js").Column<Hold>} Column */
@@ -29,6 +29,7 @@ function releaseButton(hold) {
 /** @type {(hold: Hold) => HTMLElement[]} */
 const heldLines = (hold) => soldLines(hold).map((line) => h("div", {},
   `${count(line.quantity)} × `, variantLink(line), hold.basket && muted(` for ${money(line.total, hold.currency)}`),
+  waitingText(hold, line) && [" ", badge(waitingText(hold, line), "warn")],
   line.parts && h("div", { class: "kit-part hint" }, `Each: ${partsText(line.parts)}`)));
 
 /** @type {(hold: Hold) => import("../page-types.js").Child[]} */
@@ -41,7 +42,7 @@ function columns(areWaiting) {
   const shown = [
     ["Customer", (hold) => [
       customerOf(hold),
-      h("div", { class: "on-phone muted" }, hold.basket ? [...heldLines(hold), "Total ", ...totalOf(hold)] : contents(hold)),
+      h("div", { class: "on-phone muted" }, hold.basket || hold.waiting_for ? [...heldLines(hold), "Total ", ...totalOf(hold)] : contents(hold)),
       hold.by && h("div", { class: "hint" }, `by ${hold.by}`),
     ], "clip"],
     ["Items", heldLines, "text extra"],

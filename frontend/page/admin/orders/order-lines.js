@@ -2,12 +2,12 @@
 
 import { count, h, isolated } from "../../shared/dom.js";
 import { money } from "../../shared/settings.js";
-import { partsOf, soldLines, unitPrice } from "../../shared/sold.js";
+import { partsOf, soldLines, unitPrice, waitingText } from "../../shared/sold.js";
 import { balance } from "../ui/format.js";
 import { origins } from "../store/locations.js";
 import { needsId, netOf, returnedTotal, unitsIn } from "./purchases.js";
 import { takenBackTotal } from "./reported.js";
-import { facts, muted, table, variantLink } from "../ui/widgets.js";
+import { badge, facts, muted, table, variantLink } from "../ui/widgets.js";
 
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../types.js").Location} Location */
@@ -64,8 +64,9 @@ function itemCell(order, { line, part }, locations) {
   ];
   // A kit part's options are only in `order.lines`, not in the basket.
   const named = part ? order.lines.find((row) => row.item_number === item_number) ?? part : line;
+  const waits = !part && waitingText(order, line);
   return h("div", { class: part && "kit-part" },
-    variantLink(named), remarks.filter(Boolean).map((remark) => h("div", { class: "muted" }, remark)));
+    variantLink(named), waits && [" ", badge(waits, "warn")], remarks.filter(Boolean).map((remark) => h("div", { class: "muted" }, remark)));
 }
 
 /** @type {(order: Order, locations: Location[]) => HTMLElement} */

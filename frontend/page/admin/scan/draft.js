@@ -4,7 +4,7 @@
 
 import { newKey } from "../../shared/api.js";
 
-/** @typedef {"count" | "receive" | "write-off"} Mode */
+/** @typedef {"count" | "receive" | "write-off" | "transfer"} Mode */
 /**
  * A mode and a location. `at` is the location's code, or empty while the location is unknown.
  * @typedef {{mode: Mode, at: string}} Place
@@ -49,6 +49,7 @@ import { newKey } from "../../shared/api.js";
  * @property {boolean} [isSure] true if the number is certainly a quantity, and not a code
  * @property {Seen} [target] the item whose total the number sets. Without a target, a number applies to the last scan
  * @property {Consent} [consent]
+ * @property {string} [to] where the save of a transfer takes the units, as chosen when the user pressed Save
  */
 
 /** @typedef {Place & Action & {id: string, time: number}} Input */
@@ -90,6 +91,7 @@ export const MODES = {
   count: { name: "Count", done: "Counted" },
   receive: { name: "Receive", done: "Received" },
   "write-off": { name: "Write off", done: "Wrote off" },
+  transfer: { name: "Transfer", done: "Moved" },
 };
 
 /** @type {() => Draft} */

@@ -1,4 +1,4 @@
-//! The scan screen, on which stock is counted, received and written off.
+//! The scan screen, on which stock is counted, received, written off and transferred.
 
 import { count, h, many, setAttr, setText } from "../../shared/dom.js";
 import { hasShipments } from "../../shared/settings.js";
@@ -17,6 +17,7 @@ import { record, work } from "./queue.js";
 import { takeScans } from "./routing.js";
 import { ask, say, screen } from "./signals.js";
 import { itemList, linesTable, nothingScanned, parkedTable, totalsOf } from "./tables.js";
+import { uncountedFilter } from "./uncounted-view.js";
 import { MAIN } from "./units.js";
 
 /** @typedef {import("./draft.js").Mode} Mode */
@@ -38,6 +39,7 @@ const advice = (mode) => ({
   count: `Count ${hasShipments() ? "everything on the shelf, including held units and those to ship" : "all unsold units, including held ones"}. Items that you leave out stay as they are.`,
   receive: "These units are added to the stock.",
   "write-off": "These units are taken from the available stock.",
+  transfer: "These units move to the location under “To”. Held units and those to ship stay where they are.",
 })[mode];
 
 /** @param {Mode} mode */
@@ -66,6 +68,8 @@ class ScanScreen {
   #quantity = h("input", { name: "quantity", inputmode: "numeric", enterkeyhint: "enter", ...PLAIN });
   #reason = h("input", { name: "reason", ...PLAIN });
   #location = h("select", { name: "location", onchange: () => this.#choose({ location: this.#location.value }) });
+  #destination = h("select", { name: "to", onchange: () => this.#choose({ to: this.#destination.value }) });
+  #locationLabel = h("span");
   #modes = h("div", { class: "scan-modes", role: "group", "aria-label": "What to do" });
   #advice = h("p", { class: "muted" });
   #lines = h("div", { class: "stack" });
@@ -79,17 +83,19 @@ class ScanScreen {
     this.items = itemList(page, () => this.#place(), (...parts) => this.#totalField(...parts));
     const filters = new Filters(page, this.items.list);
     const search = filters.input("q", "Find", { type: "search", placeholder: "Title or SKU", ...PLAIN });
+    this.uncounted = uncountedFilter(filters);
     const locations = new Panel(page, async (signal) => {
       const before = this.#place().at;
       this.#locations = await loadLocations(true, signal);
-      patch(this.#location, [["", "Choose…"], ...locationChoices(this.#locations)].map(([value, name]) => h("option", { value, "data-key": value }, name)));
+      const choices = [["", "Choose…"], ...locationChoices(this.#locations)];
+      for (const menu of [this.#location, this.#destination]) patch(menu, choices.map(([value, name]) => h("option", { value, "data-key": value }, name)));
       if (before === this.#place().at) this.#draw();
       else this.#arrive();
       return [];
     }, LOCATIONS_INTERVAL_MS);
     const order = (/** @type {"undo" | "save"} */ kind) => () => {
       if (document.activeElement instanceof HTMLInputElement) document.activeElement.blur();
-      record(this.#place(), { kind });
+      this.#order(kind);
     };
     // Keep the focus on mouse down. A field submits its number on blur, and the new line would move the button
     // mid-click.
@@ -99,15 +105,16 @@ class ScanScreen {
         h("a", { class: "scan-exit", href: address("overview") }, "Overview"),
         link("Command codes", "count", { sheet: "commands", location: page.query.location }))),
       h("section", { class: "card scan-desk", "aria-label": "Scanner" },
-        h("div", { class: "scan-place" }, this.#modes, h("label", { hidden: true }, "Location", this.#location)),
+        h("div", { class: "scan-place" }, this.#modes,
+          h("div", { class: "scan-route" }, h("label", { hidden: true }, this.#locationLabel, this.#location), h("label", { hidden: true }, "To", this.#destination))),
         h("div", { class: "scan-fields" }, h("label", {}, "Scan or type a code", this.#code), h("label", {}, "Quantity", this.#quantity)),
-        this.#feedback.element, locations.element),
+        this.#feedback.element, this.uncounted.offer, locations.element),
       h("div", { class: "scan-lists" },
         h("section", { class: "card scan-draft" }, titleBar(h("h2", {}, "Not saved yet"), this.#discard),
           this.#advice, this.#lines, h("label", {}, "Reason", this.#reason)),
         h("section", { class: "card scan-items" },
           titleBar(h("h2", {}, "Items"), page.query.product && link("Show all products", "count", { location: page.query.location })),
-          h("div", { class: "filters" }, search, topicFilter(filters)), this.items.list.element)),
+          h("div", { class: "filters" }, search, topicFilter(filters), this.uncounted.element), this.items.list.element)),
       h("div", { class: "scan-bar", onmousedown }, this.#total, actions(button("Undo", order("undo")), button("Save", order("save"), "primary"))));
     this.#listen();
     [screen.message, screen.question] = [null, null];
@@ -120,6 +127,18 @@ class ScanScreen {
     const { mode, location } = this.page.query;
     const at = this.#locations?.length === 0 ? MAIN : this.#locations?.find(({ code }) => code === location)?.code;
     return { mode: ALL_MODES.find((one) => one === mode) ?? "count", at: at ?? "" };
+  }
+
+  /** @returns {string | undefined} the code of the location that a transfer goes to */
+  #to() {
+    const { to } = this.page.query;
+    // A scanner can choose the destination and save before the locations are loaded. The store checks the code anyway.
+    return this.#locations ? this.#locations.find(({ code }) => code === to)?.code : to;
+  }
+
+  /** @param {"undo" | "save"} kind */
+  #order(kind) {
+    record(this.#place(), { kind, to: this.#to() });
   }
 
   #listen() {
@@ -168,11 +187,12 @@ class ScanScreen {
     const place = this.#place();
     const command = commandIn(code);
     const mode = ALL_MODES.find((one) => modeCommand(one) === command);
-    const location = this.#locations?.find((one) => `at.${one.code}` === command);
-    if (command === "undo" || command === "save") record(place, { kind: command });
+    const [, side, location] = /^(at|to)\.(.+)$/.exec(command ?? "") ?? [];
+    const isLocation = location && (this.#locations?.some((one) => one.code === location) ?? true);
+    if (command === "undo" || command === "save") this.#order(command);
     else if (command && /^[1-9]$/.test(command)) answer(place.mode, Number(command) - 1);
     else if (mode) this.#choose({ mode });
-    else if (location || (command?.startsWith("at.") && !this.#locations)) this.#choose({ location: command?.slice("at.".length) ?? "" });
+    else if (isLocation) this.#choose(side === "at" ? { location } : { mode: "transfer", to: location });
     else record(place, { kind: "code", text: code });
     this.#draw();
   }
@@ -186,7 +206,8 @@ class ScanScreen {
     this.page.addressBar.replace(address(this.page.path, this.page.query), history.state);
     const { mode, at } = this.#place();
     if (!draft().sent) screen.question = null;
-    say({ tone: "good", text: [MODES[mode].name, this.#placeName(at)].filter(Boolean).join(" at "), detail: advice(mode) });
+    const name = [MODES[mode].name, this.#placeName(at)].filter(Boolean).join(mode === "transfer" ? " from " : " at ");
+    say({ tone: "good", text: `${name}${this.#toText()}`, detail: advice(mode) });
     this.#arrive();
   }
 
@@ -205,6 +226,12 @@ class ScanScreen {
    */
   #placeName(code) {
     return this.#locations?.length ? locationName(this.#locations, code) : "";
+  }
+
+  /** @returns {string} the destination of a transfer, like " to Berlin", or "" */
+  #toText() {
+    const to = this.#place().mode === "transfer" && this.#to();
+    return to ? ` to ${this.#placeName(to) || to}` : "";
   }
 
   /**
@@ -228,6 +255,7 @@ class ScanScreen {
     patch(this.#modes, ALL_MODES.map((one) => {
       const tab = button(MODES[one].name, () => this.#choose({ mode: one }));
       const open = linesOf(one).length + doubtsOf(one).length;
+      if (one === "transfer" && one !== mode && open === 0 && !this.#locations?.length) return false;
       setAttr(tab, "aria-pressed", String(one === mode));
       if (open > 0 && one !== mode) tab.append(" ", h("span", { class: "count" }, count(open), h("span", { class: "unseen" }, " not saved")));
       return tab;
@@ -236,7 +264,11 @@ class ScanScreen {
     this.#location.parentElement.hidden = !this.#locations?.length;
     this.#location.value = at;
     setAttr(this.#location, "aria-invalid", needsLocation && "true");
+    setText(this.#locationLabel, mode === "transfer" ? "From" : "Location");
+    this.#destination.parentElement.hidden = mode !== "transfer";
+    this.#destination.value = this.#to() ?? "";
     this.#feedback.draw(needsLocation);
+    this.uncounted.draw({ mode, at });
     this.#discard.hidden = ![...draft().entries, ...draft().queue].some((one) => one.mode === mode);
     setText(this.#advice, advice(mode));
     const showAll = () => {
@@ -250,9 +282,9 @@ class ScanScreen {
     ]);
     for (const input of this.element.querySelectorAll("[data-line]")) showText(input, this.#totals.get(input.dataset.line) ?? "");
     showText(this.#reason, reasons[mode] ?? "");
-    this.#reason.placeholder = { count: "Optional, such as “year-end count”", receive: "Optional, such as “delivery 1042”", "write-off": "Such as “water damage”" }[mode];
+    this.#reason.placeholder = { count: "Optional, such as “year-end count”", receive: "Optional, such as “delivery 1042”", "write-off": "Such as “water damage”", transfer: "Optional, such as “book fair”" }[mode];
     const [units, items] = sizeOf(lines);
-    setText(this.#total, `${MODES[mode].name}: ${many(units, "unit")} of ${many(items, "item")}`);
+    setText(this.#total, `${MODES[mode].name}: ${many(units, "unit")} of ${many(items, "item")}${this.#toText()}`);
     if (this.#wasSending && !sent) this.items.forget();
     this.#wasSending = Boolean(sent);
   }

@@ -4,7 +4,7 @@ import { count } from "../../shared/dom.js";
 import { deliveryWording, withdrawnWording } from "../questions/table.js";
 import { removeLines, resultOf, update } from "./draft.js";
 import { seenAs } from "./lookup.js";
-import { MAIN, isHuge, measureOf, recorded, stockAt } from "./units.js";
+import { MAIN, freeOnShelf, isHuge, measureOf, recorded, stockAt } from "./units.js";
 
 /** @typedef {import("./draft.js").Line} Line */
 /** @typedef {import("./draft.js").Consent} Consent */
@@ -177,12 +177,31 @@ export function aboutWriteOff(rows, reason, goOn) {
   return reason ? undefined : { text: "Why are these written off? Choose a reason, or type your own under Reason and save again.", choices: REASONS.map((text) => [text, give(text)]) };
 }
 
+/** @type {(rows: Row[], to?: string) => Question | undefined} */
+export function aboutTransfer(rows, to) {
+  if (!to) return { text: "Choose where the units go under “To”, or scan its command code. Then save again.", choices: [NOT_NOW] };
+  const there = rows.filter(({ at }) => at === to);
+  if (there.length) {
+    return { text: "These were scanned at the location that they are to go to. Choose another under “To”, or remove them.", details: there.map(nameOf), choices: [NOT_NOW] };
+  }
+  const empty = rows.filter(({ units }) => units === 0);
+  if (empty.length) return { text: "These lines have no units. Type their units, or remove them.", details: empty.map(nameOf), choices: [NOT_NOW] };
+  const short = rows.filter(({ item, at, units }) => units > freeOnShelf(item, at));
+  if (short.length === 0) return undefined;
+  return {
+    text: "Only units that are neither sold nor held can be moved. Leave the others here, or count the item if the shelf has more.",
+    details: short.map((row) => `${nameOf(row)}: ${count(row.units)} to move, ${count(freeOnShelf(row.item, row.at))} free`),
+    choices: [NOT_NOW],
+  };
+}
+
 /**
- * Converts a line of the draft to a row for `/v1/stock:batch`.
+ * Converts a line of the draft to a row for `/v1/stock:batch`, or to a line for `/v1/transfers`.
  * @type {(row: Row, consent: Consent) => object}
  */
 export function requestRow(row, { arrived, sold, races, difference: isAllowed }) {
   const { mode, item, at, units, now, seen, key } = row;
+  if (mode === "transfer") return { item_number: item.item_number, quantity: units };
   const place = { item_number: item.item_number, location: item.locations || at !== MAIN ? at : undefined };
   if (mode === "receive") return { ...place, add_quantity: units, arrived: arrived?.[key] };
   if (mode === "write-off") return { ...place, add_quantity: -units };

@@ -9,16 +9,19 @@ import { RETRY_WITHIN_MS, attempt, isUncertain } from "../store/writes.js";
 import { MODES, doubtsOf, draft, isInCharge, linesOf, removeLines, sizeOf, update } from "./draft.js";
 import { findByNumbers, latestRevision } from "./lookup.js";
 import {
-  NOT_NOW, aboutCounts, aboutDelivery, aboutItems, aboutSize, aboutWithdrawn, aboutWriteOff, isOtherHistory, nameOf,
-  requestRow, rowsOf, shortfall,
+  NOT_NOW, aboutCounts, aboutDelivery, aboutItems, aboutSize, aboutTransfer, aboutWithdrawn, aboutWriteOff,
+  isOtherHistory, nameOf, requestRow, rowsOf, shortfall,
 } from "./review.js";
 import { ask, say } from "./signals.js";
+import { noteCounted } from "./uncounted.js";
 
 /** @typedef {import("./draft.js").Input} Input */
 /** @typedef {import("./draft.js").Sent} Sent */
 
 /** The most rows that the store accepts in one batch. */
 const MAX_ROWS = 1000;
+/** The most lines that the store accepts in one transfer. */
+const MAX_TRANSFER_LINES = 100;
 /** Error codes that a concurrent stock change can cause. The save then reads the stock again and retries. */
 const RACES = ["stock-changed", "below-zero", "delivery-unclear", "no-such-item", "item-is-kit"];
 const MAX_RACES = 5;
@@ -43,6 +46,19 @@ const againWith = (input) => (consent) => update(({ queue }) => queue.unshift({ 
 export const readLines = (mode) => findByNumbers([...new Set(linesOf(mode).map(({ seen }) => seen.number))]);
 
 /**
+ * Returns the rows that the next write of a save takes, and that write's body.
+ * @type {(input: Input, rows: import("./review.js").Row[], reason: string) => [import("./review.js").Row[], object]}
+ */
+function nextBatch({ mode, to, consent = {} }, rows, reason) {
+  const from = rows[0].at;
+  const batch = mode === "transfer" ? rows.filter(({ at }) => at === from).slice(0, MAX_TRANSFER_LINES) : rows.slice(0, MAX_ROWS);
+  const lines = batch.map((row) => requestRow(row, consent));
+  if (mode === "transfer") return [batch, { from, to, lines, reason: reason || undefined }];
+  const hasAdjustments = mode === "count" && consent.races && consent.difference;
+  return [batch, { counts: lines, reason: reason || (hasAdjustments ? "Stock count" : undefined), accept_shortage: consent.shortage }];
+}
+
+/**
  * Takes a save off the queue, and either asks the user a question or stores the write to be sent.
  * @type {(input: Input, found: import("./lookup.js").Found) => void}
  */
@@ -57,6 +73,7 @@ export function beginSave(input, found) {
     count: () => aboutCounts(rows, found.revision, consent, goOn),
     receive: () => aboutDelivery(rows, consent, goOn),
     "write-off": () => aboutWriteOff(rows, reason, goOn),
+    transfer: () => (rows.length ? aboutTransfer(rows, input.to) : undefined),
   }[mode]();
   if (hasDoubts || lines.length === 0 || question) {
     update(({ queue }) => queue.shift());
@@ -65,8 +82,7 @@ export function beginSave(input, found) {
     else say({ tone: "warn", text: "There is nothing to save." });
     return;
   }
-  const batch = rows.slice(0, MAX_ROWS);
-  const body = { counts: batch.map((row) => requestRow(row, consent)), reason: reason || (mode === "count" && consent.races && consent.difference ? "Stock count" : undefined), accept_shortage: consent.shortage };
+  const [batch, body] = nextBatch(input, rows, reason);
   freshKey = newKey();
   update((next) => {
     next.queue.shift();
@@ -95,6 +111,7 @@ function finish({ lines, input }) {
   const counted = linesOf(mode).filter(({ key }) => mode === "count" && saved.has(key));
   const gaps = [...(input.consent?.gaps ?? []), ...counted.map(gapOf).filter((gap) => gap.units !== 0)];
   const left = linesOf(mode).length - lines.length;
+  noteCounted(counted);
   update((next) => {
     removeLines(next, lines);
     next.sent = null;
@@ -104,7 +121,7 @@ function finish({ lines, input }) {
     else delete next.reasons[mode];
   });
   const { sum, detail } = describeGaps(gaps);
-  const done = `${MODES[mode].done} ${many(units, "unit")} of ${many(items, "item")}.${mode === "count" ? ` ${sum}.` : ""}`;
+  const done = `${MODES[mode].done} ${many(units, "unit")} of ${many(items, "item")}${mode === "transfer" ? ` to ${input.to}` : ""}.${mode === "count" ? ` ${sum}.` : ""}`;
   say({ tone: "good", detail: detail || undefined, text: left > 0 ? `Saved a part. ${done} ${count(left)} more to save.` : `Saved. ${done}` });
   refreshPanels();
 }
@@ -158,7 +175,8 @@ export async function settle(sent) {
   if (!isFresh && isOtherHistory(sent.revision, await latestRevision())) return askWhetherSaved(sent, "the store has been restored since");
   const isOpen = () => isInCharge() && draft().sent?.key === sent.key;
   try {
-    await attempt({ method: "POST", path: "/v1/stock:batch", body: sent.body }, sent.key);
+    const path = sent.input.mode === "transfer" ? "/v1/transfers" : "/v1/stock:batch";
+    await attempt({ method: "POST", path, body: sent.body }, sent.key);
     if (isOpen()) finish(sent);
   } catch (error) {
     if (!(error instanceof Problem) || (isUncertain(error) && !LASTING.includes(error.code))) throw error;

@@ -1,8 +1,9 @@
 //! The scan screen's two tables: the lines that are not saved yet, and the list of items to work through.
 
-import { count, h, many } from "../../shared/dom.js";
+import { count, h, isolated, many } from "../../shared/dom.js";
 import { signed } from "../ui/format.js";
 import { pictured, thumbnail } from "../items/item-cells.js";
+import { itemDetails } from "../ui/item-details.js";
 import { findItems } from "../ui/item-search.js";
 import { pagedList } from "../ui/lists.js";
 import { badge, blank, button, muted, table } from "../ui/widgets.js";
@@ -10,6 +11,8 @@ import { lookAgain, removeScans } from "./doubts.js";
 import { doubtsOf, draft, keyOf, linesOf, resultOf } from "./draft.js";
 import { seenAs } from "./lookup.js";
 import { record, work } from "./queue.js";
+import { findUncounted } from "./uncounted.js";
+import { countBegan, reasonToLook, uncountedDays, zeroOffer } from "./uncounted-view.js";
 import { isHuge } from "./units.js";
 
 /** @typedef {import("./draft.js").Place} Place */
@@ -17,7 +20,7 @@ import { isHuge } from "./units.js";
 /** @typedef {import("./draft.js").Line} Line */
 /** @typedef {(place: Place, target: () => Seen, name: string, label: string) => HTMLElement} TotalField */
 
-const HEADINGS = { count: ["Expected", "Counted"], receive: ["In stock", "Received"], "write-off": ["In stock", "Write off"] };
+const HEADINGS = { count: ["Expected", "Counted"], receive: ["In stock", "Received"], "write-off": ["In stock", "Write off"], transfer: ["In stock", "Move"] };
 
 /**
  * Returns the text for each line's total field, including typed totals that are still in the queue.
@@ -89,11 +92,29 @@ export function itemList(page, place, field) {
    * @type {Map<string, Seen>}
    */
   let shown = new Map();
+  /** @type {import("./uncounted-view.js").Row[]} */
+  let listed = [];
+  /**
+   * The page of uncounted items. It is read once, because finding them may read the whole catalogue, and so that no row
+   * vanishes while the user types down the list.
+   * @type {{key: string, found: import("../ui/item-search.js").Items} | undefined}
+   */
+  let uncounted;
+  const days = () => uncountedDays(place(), page.query) ?? 0;
+  /** @type {(at: string, signal: AbortSignal) => Promise<import("../ui/item-search.js").Items>} */
+  const find = async (at, signal) => {
+    const { q, topic, product, after } = page.query;
+    const key = JSON.stringify([at, days(), q, topic, product, after]);
+    if (uncounted?.key !== key) uncounted = undefined;
+    if (!days()) return findItems({ q, topic, product, after }, signal);
+    uncounted ??= { key, found: await findUncounted(at, days(), { q, topic, product, after }, signal) };
+    return uncounted.found;
+  };
   const list = pagedList(page, {
     load: async (signal) => {
-      const [{ mode, at }, { q, topic, product, after }] = [place(), page.query];
+      const { mode, at } = place();
       if (!at) return { rows: [], next: null };
-      const found = await findItems({ q, topic, product, after }, signal);
+      const found = await find(at, signal);
       const rows = found.rows.map((item) => {
         const key = keyOf({ mode, at, item: item.item_number });
         const latest = seenAs(item, at, found.revision ?? 0);
@@ -105,18 +126,30 @@ export function itemList(page, place, field) {
     },
     draw: (rows) => {
       const [before, heading] = HEADINGS[rows[0].mode];
-      return table("Items", [
-        ["Item", ({ item, seen }) => pictured(thumbnail(item), h("bdi", {}, seen.title), item.sku && h("div", { class: "hint" }, muted(item.sku))), "text stretch"],
+      listed = rows;
+      const began = days() && countBegan(rows, days());
+      const about = (/** @type {import("./uncounted-view.js").Row} */ row) => {
+        const reason = days() > 0 && reasonToLook(row, began);
+        const details = [...itemDetails(row.item, rows.map(({ item }) => item)).map(isolated), row.item.sku].filter(Boolean).join(" · ");
+        return [Boolean(details) && h("div", { class: "hint" }, muted(details)), Boolean(reason) && h("div", { class: "hint scan-reason" }, reason)];
+      };
+      const items = table("Items", [
+        ["Item", (row) => pictured(thumbnail(row.item), h("bdi", {}, row.seen.title), ...about(row)), "text stretch"],
         [before, ({ seen }) => (seen.isTracked ? count(seen.stock) : muted("–")), "number"],
         [heading, ({ key, mode, at, seen }) =>
           (seen.isTracked ? field({ mode, at }, () => shown.get(key) ?? seen, `count-${seen.number}`, `${heading}: ${seen.title} ${seen.sku ?? ""}`) : muted(seen.parts ? "Kit" : "Not tracked")), "number counted"],
       ], rows, ({ key }) => key);
+      return days() ? h("div", { class: "stack", "data-key": "uncounted" }, zeroOffer(() => listed, days), items) : items;
     },
-    empty: () => (place().at ? "No items here." : "Choose the location first."),
+    empty: () => {
+      if (!place().at) return "Choose the location first.";
+      return days() ? "Everything that has stock here was counted in this period." : "No items here.";
+    },
     noun: "item",
   });
   const forget = () => {
     shown.clear();
+    uncounted = undefined;
     list.reload();
   };
   return { list, forget };

@@ -32,6 +32,15 @@ export function stockAt(item, at) {
  */
 export const recorded = (item, at = MAIN) => stockAt(item, at)[measureOf(item)] ?? 0;
 
+/**
+ * Returns the units on a location's shelf that are neither sold nor held. Promised units are available, but absent.
+ * @type {(item: Item, at: string) => number}
+ */
+export function freeOnShelf(item, at) {
+  const { available = 0, promised = 0 } = stockAt(item, at);
+  return Math.max(available - promised, 0);
+}
+
 /** @type {(before: number, after: number) => boolean} */
 export function isHuge(before, after) {
   const change = Math.abs(after - before);

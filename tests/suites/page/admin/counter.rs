@@ -1,5 +1,6 @@
 //! Selling, taking back and exchanging at the counter, with a scanner and the keyboard.
 
+mod books;
 mod refusals;
 mod slips;
 mod unshipped;

@@ -3,6 +3,7 @@
 mod codes;
 mod drafts;
 mod everywhere;
+mod fair;
 mod item_page;
 mod new_barcode;
 mod till;
@@ -68,6 +69,20 @@ impl Admin {
             "[...document.querySelectorAll('.scan-question button')].find((one) => one.dataset.key.includes({answer:?})).firstChild.textContent"
         );
         self.scan(&format!("CMD.{}", self.value(&number).await.as_str().unwrap())).await;
+    }
+
+    /// Lists one unit each of this many items from number 101, as if each had been scanned, which would take minutes.
+    async fn fill_draft(&self, mode: &str, items: usize) {
+        let script = format!(
+            "return Promise.all([import('/page/admin/scan/draft.js'), import('/page/admin/scan/lookup.js')]).then(async ([draft, lookup]) => {{
+               const {{items, revision}} = await lookup.findByNumbers(Array.from({{length: {items}}}, (_, index) => 101 + index));
+               draft.update((next) => items.forEach((item) => {{
+                 next.entries.push({{id: String(item.item_number), mode: '{mode}', at: 'main', code: ''}});
+                 draft.assign(next, next.entries.at(-1), lookup.seenAs(item, 'main', revision));
+               }}));
+             }})"
+        );
+        self.script(&script).await;
     }
 
     async fn on_hand(&self, items: &[u64]) -> Value {

@@ -6,7 +6,7 @@ use serde_json::json;
 use super::{Admin, QUESTION, RESULT};
 use crate::admin::VIEW;
 
-const LOSE_ANSWERS: &str = "const send = window.fetch;
+pub(super) const LOSE_ANSWERS: &str = "const send = window.fetch;
     window.fetch = (url, options) => send(url, options).then((answer) => options.method === 'POST' ? Promise.reject() : answer);";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -75,15 +75,7 @@ async fn an_outage_or_a_restore_asks_and_a_long_draft_is_saved_in_parts() {
 
     let items: Vec<_> = (101..=1100).map(|n| json!({"item_number": n, "title": "Spoon", "cost": 1})).collect();
     admin.post("/v1/items:batch", json!({"items": items})).await;
-    // As if each had been scanned, which would take minutes.
-    let fill = "return Promise.all([import('/page/admin/scan/draft.js'), import('/page/admin/scan/lookup.js')]).then(async ([draft, lookup]) => {
-        const {items, revision} = await lookup.findByNumbers(Array.from({length: 1000}, (_, index) => 101 + index));
-        draft.update((next) => items.forEach((item) => {
-          next.entries.push({id: String(item.item_number), mode: 'count', at: 'main', code: ''});
-          draft.assign(next, next.entries.at(-1), lookup.seenAs(item, 'main', revision));
-        }));
-      })";
-    admin.script(fill).await;
+    admin.fill_draft("count", 1000).await;
     admin.scan("MUG-10").await;
     admin.sees(".scan-bar", "1,001 units of 1,001 items").await;
     admin.cluster.reopen().await;
