@@ -15,14 +15,11 @@ use super::{
 };
 use crate::{
     body::{MAX_BATCH_BODY, lists::TooLong, parse_with},
-    json::{ImportBatch, ImportRow, Integer, ProblemRow},
+    json::{ImportBatch, ImportRow, Integer, ProblemRow, default_topic},
     locations::first_stock,
     problem::{Problem, bad_request, of_row, too_large},
     refusals::{INVALID, refusal},
 };
-
-/// The topic of a new item whose row has none.
-const DEFAULT_TOPIC: &str = "Other";
 
 /// Parses an [`ImportBatch`].
 ///
@@ -67,7 +64,7 @@ fn item_of(item_number: Option<ItemNumber>, row: ImportRow) -> Result<NewItem, P
     let mut item = NewItem::new(
         item_number,
         row.title.map(title).transpose()?.unwrap_or_default().into(),
-        row.topic.map(topic).transpose()?.as_deref().unwrap_or(DEFAULT_TOPIC).into(),
+        topic(row.topic.unwrap_or_else(default_topic))?.into(),
         in_range("cost", &row.cost.unwrap_or_default(), 0)?,
         in_range("quantity", &row.quantity.unwrap_or_default(), 0)?,
     );
