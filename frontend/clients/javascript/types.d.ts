@@ -220,6 +220,7 @@ export interface JournalLine {
   locations?: Array<ChangeAt>;
   list_cost?: number;
   requires_shipping?: boolean;
+  fee?: boolean;
   committed_change?: number;
   owed_change?: number;
   promised_change?: number;

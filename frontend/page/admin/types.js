@@ -185,6 +185,7 @@
  * @property {Array<ChangeAt>} [locations]
  * @property {number} [list_cost]
  * @property {boolean} [requires_shipping]
+ * @property {boolean} [fee]
  * @property {number} [committed_change]
  * @property {number} [owed_change]
  * @property {number} [promised_change]

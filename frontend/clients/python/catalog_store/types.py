@@ -223,6 +223,7 @@ class JournalLine(Document):
     locations: list[ChangeAt] | None
     list_cost: int | None
     requires_shipping: bool | None
+    fee: bool | None
     committed_change: int | None
     owed_change: int | None
     promised_change: int | None
