@@ -23,7 +23,7 @@ async fn a_bookseller_finds_a_title_and_learns_who_has_the_last_copy() {
     let mut items: Vec<_> = (1..=10).map(|n| book(n, &format!("Poems of the sea, part {n}"), "Various", 1)).collect();
     items.extend([book(11, "Poems", "Emily Dickinson", 3), book(12, "Poems", "<b>John</b> Keats", 1)]);
     admin.post("/v1/items:batch", json!({"items": items})).await;
-    admin.visit("orders", "Orders").await;
+    admin.visit("settings", "Currency").await;
 
     // Without shipments, the store cannot know whether a sold copy is still on the shelf.
     admin.create("/v1/orders", json!({"reference": "W-6", "lines": [{"item_number": 10, "quantity": 1}]})).await;
