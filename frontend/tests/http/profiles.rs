@@ -104,7 +104,7 @@ async fn a_barcode_is_found_in_another_spelling_until_an_item_has_it_exactly() {
     }
     shop.change(3, json!({"barcode": "9783161484100"})).await;
     assert_eq!([shop.listed(queries[0]).await, shop.listed(queries[1]).await], [vec![3], vec![]]);
-    for (code, is_valid) in [("04006381333931", true), ("04006381333932", false)] {
+    for (code, is_valid) in [("04006381333931", true), ("4006381333932", false)] {
         let page = json!({"items": [], "is_product_number": is_valid});
         shop.expect(&format!("GET /v1/items?barcode={code}"), NONE, 200, page).await;
     }
