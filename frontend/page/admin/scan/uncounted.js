@@ -69,7 +69,7 @@ export const ownCounts = (at, days, revision) =>
  * the journal.
  * @type {(at: string, days: number, revision: number, signal?: AbortSignal) => Promise<Set<number>>}
  */
-export async function readCounted(at, days, revision, signal) {
+export async function readCounted(at, days, revision, signal = undefined) {
   const from = new Date(Date.now() - days * DAY_MS).toISOString();
   /** @type {import("../types.js").JournalEntry[]} */
   const entries = may("read") ? (await getRows("journal", { kind: "count", location: at, from, limit: Infinity }, signal)).rows : [];
