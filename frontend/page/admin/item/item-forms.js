@@ -3,19 +3,16 @@
 import { many } from "../../shared/dom.js";
 import { openForm } from "../ui/dialogs.js";
 import { MAX_BYTES, checkField, futureTimeField, invalid, pairsField, priceField, textField, unitsField } from "../ui/fields.js";
-import { ITEM_FIELDS } from "./item-fields.js";
 import { getItems } from "../ui/item-search.js";
 import { checkNoTwin, priceDoubts } from "../product-form/changes.js";
 import { retitled } from "../product-form/naming.js";
-import { attributeChanges, attributesField, codeFields, groupField, pick, switchFields } from "../product-form/shared-fields.js";
+import { SWITCH_DEFAULTS, attributeChanges, attributesField, codeFields, groupField, pick, switchFields } from "../product-form/shared-fields.js";
 import { get, getLatestStock } from "../store/requests.js";
 import { topicField } from "../store/topics.js";
 
 /** @typedef {import("../types.js").Item} Item */
 /** @typedef {import("../ui/fields.js").Field} Field */
 
-/** The defaults of an item's boolean fields, which responses omit. */
-const DEFAULTS = Object.fromEntries(ITEM_FIELDS.filter(({ isSwitch }) => isSwitch).map(({ name, isOnByDefault }) => [name, isOnByDefault]));
 const MAX_COMPARED = 10_000;
 
 /**
@@ -25,13 +22,13 @@ const MAX_COMPARED = 10_000;
 export async function getItem(number, signal = undefined) {
   const path = `/v1/items/${number}`;
   const [item, stock] = await Promise.all([get(path, { read: "linearizable" }, signal), getLatestStock(number, signal)]);
-  return { ...DEFAULTS, ...item, ...stock, parts: item.parts, quantity: stock.available };
+  return { ...SWITCH_DEFAULTS, ...item, ...stock, parts: item.parts, quantity: stock.available };
 }
 
 /** @type {(product: string, query: import("../page-types.js").Query) => Promise<Item[]>} */
 export async function latestVariants(product, query) {
   const { rows } = await getItems({ ...query, product, read: "linearizable" });
-  return rows.map((item) => ({ ...DEFAULTS, ...item }));
+  return rows.map((item) => ({ ...SWITCH_DEFAULTS, ...item }));
 }
 
 /**

@@ -4,6 +4,7 @@ import { variantName } from "../../shared/variants.js";
 import { MAX_BYTES, bytesOf, invalid, tooLong } from "../ui/fields.js";
 import { nameOf, optionsOf } from "./draft.js";
 import { retitled, signature, variantTitle } from "./naming.js";
+import { SWITCH_DEFAULTS } from "./shared-fields.js";
 
 /** @typedef {import("../types.js").Item} Item */
 /** @typedef {import("./draft.js").Row} Row */
@@ -34,8 +35,8 @@ export function readChanges(rows, { title, shared, table }, more) {
     const options = optionsOf(row);
     const wanted = { ...own[index], options: row.choice.size ? options : null };
     if (!item) {
-      // Omit what a new item has by default: empty fields, and boolean fields that are on.
-      const isGiven = (/** @type {[string, unknown]} */ [, value]) => value !== null && value !== true;
+      // Omit what a new item has by default: empty fields, and boolean fields at their defaults.
+      const isGiven = (/** @type {[string, unknown]} */ [name, value]) => value !== null && value !== SWITCH_DEFAULTS[name];
       const values = Object.entries({ title: variantTitle(title, options), ...inherited, ...wanted }).filter(isGiven);
       return withinLimits({ row, values: Object.fromEntries(values) });
     }

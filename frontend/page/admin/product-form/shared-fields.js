@@ -14,7 +14,8 @@ import { topicField } from "../store/topics.js";
 const VARIES = "Differs between variants";
 const KNOWN_ATTRIBUTES = { description: "Description", image: "Picture address", vendor: "Vendor" };
 
-const SWITCHES = ITEM_FIELDS.filter(({ isSwitch }) => isSwitch).map(({ name }) => name);
+/** The defaults of an item's boolean fields, which responses omit. */
+export const SWITCH_DEFAULTS = Object.fromEntries(ITEM_FIELDS.filter(({ isSwitch }) => isSwitch).map(({ name, isOnByDefault }) => [name, isOnByDefault]));
 
 /** @type {(item: Partial<Item>) => typeof ITEM_FIELDS} */
 const offeredFor = (item) => ITEM_FIELDS
@@ -126,7 +127,7 @@ export class SharedFields {
   forNewVariant() {
     const { attributes: changes, ...edits } = this.edits();
     const attributes = Object.entries({ ...this.#common.attributes, ...changes }).filter(([, value]) => value !== null);
-    const inherited = pick(this.#common, [...SWITCHES, "opens_at", "per_customer"]);
+    const inherited = pick(this.#common, [...Object.keys(SWITCH_DEFAULTS), "opens_at", "per_customer"]);
     return { topic: this.#template.topic, ...inherited, ...edits, attributes: attributes.length ? Object.fromEntries(attributes) : null };
   }
 }

@@ -153,6 +153,14 @@ async fn mistakes_are_corrected() {
     admin.click("[name=fee]").await;
     admin.save().await;
     admin.sees(VIEW, "Fee Yes").await;
+    admin.visit("items", "Add product").await;
+    admin.choose("Add product").await;
+    admin.fill("title", "Postage").await;
+    admin.fill("cost", "3").await;
+    admin.click("[name=fee]").await;
+    admin.save().await;
+    admin.sees(VIEW, "Postage").await;
+    admin.sees(VIEW, "Fee Yes").await;
     admin.has_no_errors().await;
 }
 
