@@ -75,6 +75,8 @@ pub struct Mapping {
     ignored: Vec<usize>,
     /// The remarks in the barcode columns, each with its number of items.
     pub false_barcodes: HashMap<String, usize>,
+    /// Whether the SKUs of a count or a price list come from its barcode column.
+    pub is_barcode_key: bool,
     /// The column that would have been the items' key as their SKU, if its values did not repeat.
     repeating_sku: Option<usize>,
     /// The columns whose fields a file without titles does not change.
@@ -173,6 +175,7 @@ impl Mapping {
             normalized,
             places,
             false_barcodes: HashMap::new(),
+            is_barcode_key: false,
             repeating_sku: None,
             unchanged: Vec::new(),
             remarks: Notes::default(),
@@ -336,6 +339,7 @@ impl Mapping {
             self.location_columns.clear();
         }
         if self.is_partial() && !self.is_delivery {
+            self.is_barcode_key = self.has(Barcode) && self.fields.get(&Barcode) == self.fields.get(&Sku);
             let others =
                 [Barcode, Topic, PerCustomer, Tracked, InStock, OnSale, Status, Archived, OpensAt, Attributes, Parts];
             let is_dropped = |field: &Field| others.contains(field) || matches!(field, Plain(_));

@@ -1,7 +1,7 @@
 //! A delivery adds its units once, and changes nothing else.
 
 use crate::{
-    Run, ctl_with_input,
+    Run, ctl, ctl_with_input,
     fake_store::{FakeStore, Reply},
     questions::euro_store,
     run,
@@ -104,7 +104,12 @@ fn deliveries_and_counts_find_a_barcode_in_any_spelling() {
     deliver(&store, "SKU,Qty\n77,1\n", &[]).expect(1).says("no item has the key \"77\"");
     assert_eq!(stock(&store), [46, 13, 1]);
 
-    let count = |file: &str| ctl_with_input(&store, &["import", "-", "--stock", "set"], file);
+    let count = |rows: &str| {
+        let folder = tempfile::tempdir().expect("a folder");
+        let file = folder.path().join("count.csv");
+        std::fs::write(&file, rows).expect("a file");
+        ctl(&store, &["import", file.to_str().expect("UTF-8"), "--stock", "set"])
+    };
     count("barcode,qty\n978316148410051299,45\n00042100005264,12\n77,2\n").expect(0);
     assert_eq!(stock(&store), [45, 12, 2]);
 

@@ -102,9 +102,11 @@ impl<'a> Reader<'a> {
         if mapping.is_partial() {
             // The title only shows whether the row is about the item with its key, so its errors do not matter.
             entry.title = self.title(variant, &entry).unwrap_or_default();
-            // Variants may share a barcode, so a count uses it only as the row's key, and never for an unknown SKU.
-            if mapping.is_delivery || entry.sku() == Some(mapping.text(line, Field::Barcode)) {
+            if mapping.is_delivery {
                 self.read_barcode(line, &mut entry);
+            } else if mapping.is_barcode_key {
+                // Variants may share a barcode, so a count uses it only as the key, and never for an unknown SKU.
+                entry.profile.barcode = entry.profile.sku.clone();
             }
             if entry.cost.is_none() && entry.on_hand.is_none() {
                 self.notes.add("rows without a value, which change nothing", line.number);
