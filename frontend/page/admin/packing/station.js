@@ -249,7 +249,8 @@ export class Station {
       return this.#ask(`${count(items.length)} items have the code “${code}”. Which is this?`, answers);
     }
     if (items.length) return this.#tick(form, items[0]);
-    if (!isProductNumber) return this.#takeLabel(form, code, screen);
+    // A product's QR code can be any link, and a tracking number hardly ever is one.
+    if (!isProductNumber && !code.includes("://")) return this.#takeLabel(form, code, screen);
     return this.#ask(`“${code}” looks like a product’s barcode, but no item has it. Nothing was shipped.`, [
       ["It is a product", () => this.#say("Check that it belongs in this parcel. It is not ticked off.")],
       ["It is the tracking number", () => this.#takeLabel(form, code, this.#screen())],

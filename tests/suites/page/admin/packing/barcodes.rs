@@ -28,7 +28,8 @@ async fn a_product_is_found_by_any_spelling_of_its_barcode() {
 
     admin.visit("pack/next", "Pack order SO-1").await;
     admin.scan("SO-1").await;
-    for unknown in TEA.map(|code| code.replace("4006381333931", "5012345678900")) {
+    let unknown = TEA.map(|code| code.replace("4006381333931", "5012345678900"));
+    for unknown in unknown.into_iter().chain(["https://publisher.example/emma".to_owned()]) {
         admin.scan(&unknown).await;
         admin.says(&format!("“{unknown}” looks like a product’s barcode")).await;
     }
