@@ -141,6 +141,16 @@ async fn each_past_day_has_the_stock_that_was_shown_then_also_after_a_restore() 
         Some(&*format!("{},12,9.00,0,0.00,12,9.00,EUR,0.00,0.00,1.00,0.00,0.00", &day[..7]))
     );
 
+    // A sale of the second day is reported on a new day. The stall was counted since, so only `main` had a can fewer.
+    store.begin_next_day().await;
+    let sold_at = jiff::Timestamp::from_millisecond(days[1].1.cast_signed() - 1).expect("a time").to_string();
+    let lines = ["main", "stall"].map(|code| json!({"sku": "CAN", "quantity": 1, "shipped": 1, "location": code}));
+    let report = json!({"version": 1, "sold_at": sold_at, "lines": lines});
+    store.send("PUT /v1/channels/fair/orders/1", report).await.expect(200);
+    for (_, _, shown) in &mut days[1..] {
+        shown.get_mut(&(1, "main".to_owned())).expect("a shelf")[0] -= 1;
+    }
+
     let cluster = &TestCluster::prepare("month-end", &Options::single()).await;
     let backup = cluster.data("month-end.backup").display().to_string();
     store.catalogctl(&["backup", &backup]).await;

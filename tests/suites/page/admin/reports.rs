@@ -1,6 +1,7 @@
 //! The sales of a period and the stock of a day, on the screen and as files.
 
 mod dev_store;
+mod late;
 mod long_reads;
 mod sales;
 mod stock;
@@ -159,5 +160,6 @@ async fn an_accountant_gets_decembers_sales_and_stock() {
     sales::no_item_is_lost_while_sales_continue(&admin, &store).await;
     sales::the_overview_fits_and_leads_to_the_reports(&admin, &store).await;
     sales::a_channels_quarter_is_the_same_file_as_catalogctls(&admin, &store).await;
+    late::a_fair_is_reported_after_its_month(&admin, &store).await;
     admin.has_no_errors().await;
 }

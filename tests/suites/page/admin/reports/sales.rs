@@ -82,7 +82,7 @@ pub async fn ranges_channels_and_currencies(admin: &Admin, store: &DevStore) {
     admin.sees(REPORT, "These are the sales in USD").await;
     admin.sees(REPORT, "Net sales $5.70").await;
     let rows = admin.saves("sales-2040-by-month-USD.csv").await;
-    assert_eq!(lines(&rows)[10], "2040-10|1|5.70|0|0.00|1|5.70|USD|0.00|0.00|0.00|0.00");
+    assert_eq!(lines(&rows)[10], "2040-10|1|5.70|0|0.00|1|5.70|USD|0.00|0.00|0.00|0.00|0.00");
 
     // 2040 is a leap year.
     store.visit(admin, "reports?period=2040-02&by=month", "Feb 1, 2040 to Feb 29, 2040").await;
