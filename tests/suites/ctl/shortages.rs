@@ -109,7 +109,7 @@ async fn an_export_with_main_closed_imports_as_its_goods_alone() {
         .expect(0);
     assert_eq!([figures(cluster, "1").await, figures(cluster, "2").await], before);
     let served = Shop::new(cluster).get("/v1/items:export").await.text();
-    assert!(served.contains(",promised,owed,unsold:") && served.ends_with(",0,2,,,true\n"), "{served}");
+    assert!(served.contains(",promised,owed,unsold:") && served.ends_with(",0,2,,,true,false\n"), "{served}");
     let preview = Request::new(Method::POST, copy.front() + "/v1/items:preview").body(served);
     let preview: Value = Client::new().send(preview).await.expect(200).json();
     assert_eq!(preview["requests"][1]["path"], "/v1/locations/main", "{preview}");

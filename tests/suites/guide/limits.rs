@@ -74,6 +74,7 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
         ("webhooks", vec![model("v2/webhooks", "MAX_WEBHOOKS")]),
         ("changes of the currency", vec![model("v2/profile", "MAX_FORMER_CURRENCIES")]),
         ("places", vec![model("v2/waiting", "MAX_PLACES")]),
+        ("units of one fee", vec![model("v2/baskets", "MAX_WAITING_FEE_UNITS")]),
         ("remembered", vec![value(RULES, "limits", "LASTING_KEYS")]),
         ("recent changes", vec![value(REPLICA, "state/watch_buffer", "MAX_CHANGES"), front("broadcast", "MAX_BYTES")]),
         ("cache", vec![layout("cache_entries"), front("cache/state", "CACHE_BYTES")]),
