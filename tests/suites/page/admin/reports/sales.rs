@@ -68,7 +68,7 @@ pub async fn the_keyboard_chooses_calendar_periods(admin: &Admin, store: &DevSto
     admin.sees(REPORT, "Net sales €1,308.83").await;
     admin.fits("sales-by-month").await;
     let rows = admin.saves("sales-2040-by-month-EUR.csv").await;
-    assert_eq!(lines(&rows)[12..], ["2040-12|16|1310.03|1|5.70|15|1303.13|EUR|1.00|-0.20|0.57|0.00"]);
+    assert_eq!(lines(&rows)[12..], ["2040-12|16|1310.03|1|5.70|15|1303.13|EUR|1.00|-0.20|0.57|0.00|0.00"]);
 }
 
 pub async fn a_channels_quarter_is_the_same_file_as_catalogctls(admin: &Admin, store: &DevStore) {
