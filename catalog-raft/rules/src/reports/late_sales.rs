@@ -34,17 +34,29 @@ impl Reports<'_> {
     pub(super) fn late_amounts(&self, query: &SalesQuery, eras: &[Era], tail: &[LateSale]) -> Vec<i128> {
         let bounds = Vec::from_iter(query.bounds_ms.iter().map(|bound| bound / SALES_STEP_MS));
         let end = bounds[bounds.len() - 1];
-        let amounts_in = |period: Quarters| {
+        let totals_in = |period: Quarters| {
             let book = |era: &Era| Book::new(*era, query.channel.as_deref(), Column::Goods);
             let indexed = eras.iter().flat_map(|era| self.late_totals(book(era), period.clone()));
             let recent = tail.iter().filter(|late| eras.contains(&late.sale.era));
             let recent = recent.filter(|late| period.contains(&(late.sale.time_ms / SALES_STEP_MS)));
             let all = indexed.chain(recent.map(|late| (late.reported, late.sale.totals)));
-            all.filter(|(reported, _)| *reported >= end).map(|(_, totals)| net_amount(totals)).reduce(|a, b| a + b)
+            let mut sum = Totals::default();
+            all.filter(|(reported, _)| *reported >= end).for_each(|(_, totals)| sum += totals);
+            sum
         };
-        if amounts_in(bounds[0]..end).is_none() {
-            return Vec::new();
+        let whole = totals_in(bounds[0]..end);
+        let mut found = Totals::default();
+        let mut amounts = Vec::new();
+        // Most late sales are from the last days, so the search goes backwards, and stops once it has found them all.
+        for (at, ends) in bounds.windows(2).enumerate().rev() {
+            if found == whole {
+                break;
+            }
+            let totals = if bounds.len() == 2 { whole } else { totals_in(ends[0]..ends[1]) };
+            found += totals;
+            amounts.resize(bounds.len() - 1, 0);
+            amounts[at] = net_amount(totals);
         }
-        bounds.windows(2).map(|ends| amounts_in(ends[0]..ends[1]).unwrap_or(0)).collect()
+        amounts
     }
 }
