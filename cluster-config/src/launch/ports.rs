@@ -20,8 +20,9 @@ use server_kit::{port::Holder, say};
 use super::POLL;
 
 /// The range from which free ports are chosen. It lies below Linux's ephemeral ports (32768 and up by default), which
-/// an outgoing connection could take before the server binds them.
-const PORTS: std::ops::Range<u16> = 10_000..32_000;
+/// an outgoing connection could take before the server binds them. It lies above 10080, the highest port to which
+/// browsers refuse to connect.
+const PORTS: std::ops::Range<u16> = 10_081..32_000;
 /// How long to wait for a node's port to become free before looking up what occupies it.
 const PORT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Pause between two checks of a port that is held by a closing connection.
