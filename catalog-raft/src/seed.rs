@@ -239,6 +239,27 @@ mod tests {
     use catalog_model::v2::{ProfilePatch, Withdrawal};
 
     use super::*;
+    use crate::group::proposals::founding_commands;
+
+    struct NoOrders;
+
+    impl catalog_rules::Ledger for NoOrders {
+        fn order(&self, _: CommandId) -> std::io::Result<Option<std::sync::Arc<catalog_model::Order>>> {
+            Ok(None)
+        }
+
+        fn idempotency_keys(&self, _: CommandId) -> std::io::Result<Option<catalog_rules::IdempotencyKeyRow>> {
+            Ok(None)
+        }
+
+        fn idempotency_keys_from(&self, _: u64) -> std::io::Result<Option<catalog_rules::IdempotencyKeyRow>> {
+            Ok(None)
+        }
+
+        fn selling(&self, _: catalog_rules::rows::Table, _: &[u8]) -> std::io::Result<Option<Vec<u8>>> {
+            Ok(None)
+        }
+    }
 
     fn rows(count: u64) -> Vec<NewItem> {
         let row = |item_number| NewItem::new(Some(item_number), "T".into(), "t".into(), 1, 1);
@@ -279,25 +300,18 @@ mod tests {
     }
 
     #[test]
+    fn groups_that_are_founded_in_the_same_millisecond_get_different_ids_and_no_items() {
+        let [one, other] = [(); 2].map(|()| {
+            let mut catalogue = catalog_rules::Catalogue::new();
+            catalogue.apply(2, 1_000, catalog_rules::Level::NEWEST, &founding_commands(), &NoOrders).unwrap();
+            assert!(!catalogue.items().was_ever_filled());
+            catalogue.group()
+        });
+        assert_ne!(one, other);
+    }
+
+    #[test]
     fn only_an_interrupted_load_is_continued() {
-        struct NoOrders;
-        impl catalog_rules::Ledger for NoOrders {
-            fn order(&self, _: CommandId) -> std::io::Result<Option<std::sync::Arc<catalog_model::Order>>> {
-                Ok(None)
-            }
-
-            fn idempotency_keys(&self, _: CommandId) -> std::io::Result<Option<catalog_rules::IdempotencyKeyRow>> {
-                Ok(None)
-            }
-
-            fn idempotency_keys_from(&self, _: u64) -> std::io::Result<Option<catalog_rules::IdempotencyKeyRow>> {
-                Ok(None)
-            }
-
-            fn selling(&self, _: catalog_rules::rows::Table, _: &[u8]) -> std::io::Result<Option<Vec<u8>>> {
-                Ok(None)
-            }
-        }
         let mut rows = rows(9);
         rows[1].profile.get_or_insert_default().sku = Some(Some("MUG".into()));
         let mut catalog = catalog_rules::Catalogue::new();

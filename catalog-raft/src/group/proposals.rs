@@ -22,7 +22,7 @@ use std::{
 };
 
 use catalog_model::{
-    NodeId,
+    CommandId, KeyOrigin, NodeId,
     protocol::{MAX_SUBMIT, Refusal},
     v2::{Action, Answer, Command, Downgrade, Secret},
 };
@@ -226,13 +226,15 @@ impl Proposals {
         !self.space.is_low() && self.commit(Vec::new(), Instant::now() + wait).await.is_ok()
     }
 
-    /// Raises the group's feature level to `level`, and returns once this replica has applied the change.
+    /// Raises the group's feature level to `level`, and returns once this replica has applied the change. In a new
+    /// group, that entry also decides the group's id.
     ///
     /// # Errors
     /// See [`Proposals::submit`].
     pub async fn raise(&self, level: Level) -> Result<(), Refusal> {
         let _permits = self.steady_level.acquire_many(LEVEL_PERMITS).await.expect("the semaphore is never closed");
-        self.propose_empty(level, None).await
+        let commands = if self.state.is_unused() { founding_commands() } else { Vec::new() };
+        propose(&self.raft, &self.metrics, &self.time, level, commands, None).await.map(drop)
     }
 
     /// Advances the clock of a dev store by `skipped_ms`, and returns once the entry that records the skip is applied.
@@ -263,6 +265,12 @@ impl Proposals {
     pub async fn close(&self) {
         self.waiting.close().await;
     }
+}
+
+/// The commands of the entry from which a new group derives its id: one that does nothing, but has a unique id. Without
+/// it, two stores that are founded in the same millisecond would accept each other's cursors and entity tags.
+pub(crate) fn founding_commands() -> Vec<Command> {
+    vec![Command::new(CommandId::new(), KeyOrigin::Made, 0, Action::LoadItems { items: Vec::new() })]
 }
 
 /// How many of the commands with this `work` fit into one entry, and their total work. The first always fits.
