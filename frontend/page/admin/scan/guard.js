@@ -3,7 +3,7 @@
 //! moment. If the run turns out to be a scan, the control is restored, and its listeners never hear of the keys.
 
 import { deliver } from "./routing.js";
-import { isSeparator } from "./separators.js";
+import { codeOf, isSeparator } from "./separators.js";
 import { PAUSE_MS, SCANNER_GAP_MS, pace, scannedKeys } from "./timing.js";
 
 /** @typedef {HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement} Control */
@@ -107,17 +107,17 @@ function addStroke(event, target, key) {
 function endCode(event, target) {
   const length = event.repeat ? 0 : scannedKeys(strokes.map(({ at }) => at), event.timeStamp);
   const scan = strokes.slice(strokes.length - length);
-  const code = scan.map(({ key }) => key).join("");
+  const keys = scan.map(({ key }) => key);
   const isSuffix = event.timeStamp - scannedAt < SUFFIX_MS;
   const isToken = target instanceof HTMLInputElement && target.type === "password" && TOKEN.test(target.value);
-  if ((!code && !isSuffix) || isToken) return endRun();
+  if ((!keys.some(Boolean) && !isSuffix) || isToken) return endRun();
   event.preventDefault();
   event.stopImmediatePropagation();
   if (isSuffix) return;
   undo(scan);
   endRun();
   scannedAt = event.timeStamp;
-  deliver(code.trim(), scan[0].target);
+  deliver(codeOf(keys), scan[0].target);
 }
 
 /** @param {KeyboardEvent} event */
@@ -128,7 +128,6 @@ function onKey(event) {
   if (MODIFIERS.includes(key)) return;
   if (document.body.dataset.view !== "admin" || event.isComposing || !(target instanceof Element)) return endRun();
   if (key === "Enter" || key === "Tab") return endCode(event, target);
-  // The separator is left out of the code, because a field for a tracking number or a barcode could not show it.
   if (separates && !event.repeat) return addStroke(event, target, "");
   const isShortcut = (event.ctrlKey || event.metaKey || event.altKey) && !event.getModifierState("AltGraph");
   if ([...key].length === 1 && !isShortcut && !event.repeat) return addStroke(event, target, key);

@@ -6,6 +6,35 @@ const GROUP_SEPARATOR = "\x1d";
 /** The digits that have been pressed since Alt went down. */
 let altDigits = "";
 
+/** More scans than this never wait for their lookup. */
+const MAX_SEPARATED = 1000;
+/**
+ * The latest scans that had separators, by their text without those.
+ * @type {Map<string, string>}
+ */
+const separated = new Map();
+
+/**
+ * Joins the keys of a scan, in which "" is a separator. The code lacks the separators, because a field for a tracking
+ * number or a barcode could not show them. `withSeparators` restores them.
+ * @type {(keys: string[]) => string}
+ */
+export function codeOf(keys) {
+  const code = keys.join("").trim();
+  if (keys.includes("")) {
+    separated.delete(code);
+    separated.set(code, keys.map((key) => key || GROUP_SEPARATOR).join("").trim());
+    if (separated.size > MAX_SEPARATED) separated.delete([...separated.keys()][0]);
+  }
+  return code;
+}
+
+/**
+ * The code as it was scanned, or undefined if it had no separators.
+ * @type {(code: string) => string | undefined}
+ */
+export const withSeparators = (code) => separated.get(code);
+
 /**
  * Whether a key is the separator, or a part of it. Call it once for every key, including modifiers.
  * @type {(event: KeyboardEvent) => boolean}

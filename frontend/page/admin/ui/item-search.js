@@ -1,5 +1,6 @@
 //! Finds items by title, SKU, barcode or number.
 
+import { withSeparators } from "../scan/separators.js";
 import { may } from "../store/access.js";
 import { PAGE_SIZE } from "./lists.js";
 import { Problem, get, getRows } from "../store/requests.js";
@@ -33,6 +34,9 @@ export async function lookUpCode(code, filter = {}, signal = undefined) {
   const numbers = numberIn(code);
   const read = (/** @type {Query} */ query) => get("/v1/items", { ...defaults(), ...filter, ...query }, signal);
   const pages = await Promise.all([{ sku: code }, { barcode: code }, ...(numbers ? [{ numbers }] : [])].map(read));
+  // Only the separators show where a field of variable length ends, and so where a GTIN after that field begins.
+  const scanned = withSeparators(code);
+  if (scanned && pages.every(({ items }) => items.length === 0) && !pages[1].is_product_number) pages[1] = await read({ barcode: scanned });
   const { revision, is_product_number } = pages[1];
   // Only a clear "no" lets a code ship an order without a question.
   return { items: distinct(pages.flatMap(({ items }) => items)), revision, isProductNumber: is_product_number !== false };

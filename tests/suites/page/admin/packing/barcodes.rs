@@ -33,6 +33,9 @@ async fn a_product_is_found_by_any_spelling_of_its_barcode() {
         admin.scan(&unknown).await;
         admin.says(&format!("“{unknown}” looks like a product’s barcode")).await;
     }
+    // Here the GTIN follows a batch number, whose end only the separator shows.
+    admin.scan_with_separator(["10AB12", "0105012345678900"], &[["F8", "F8"]], 0).await;
+    admin.says("“10AB120105012345678900” looks like a product’s barcode").await;
     admin.scan_all(&TEA).await;
     admin.says("4 of 6 units scanned").await;
     admin.scan("978316148410051299").await;
@@ -55,5 +58,7 @@ async fn a_product_is_found_by_any_spelling_of_its_barcode() {
         admin.has_lines(&format!("11:{scans}")).await;
         assert_eq!(admin.field("reason").await, "");
     }
+    admin.scan_with_separator(["10AB12", "0104006381333931"], &alt_029, 1).await;
+    admin.has_lines("11:5").await;
     admin.has_no_errors().await;
 }
