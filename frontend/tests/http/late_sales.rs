@@ -44,3 +44,26 @@ async fn a_late_sale_counts_in_its_own_year_but_not_against_a_later_count() {
         "#;
     play_at(&shop, "2026-01-02T09:00:00Z", report).await;
 }
+
+#[tokio::test]
+async fn a_late_sale_of_a_kit_with_postage_moves_its_parts_and_its_money() {
+    let shop = Described::open("").await;
+    let stocking = r#"
+        PATCH /v1/shop {"shipments": true, "currency": "EUR"} => 200
+        POST /v1/items:batch {"items": [{"item_number": 10, "sku": "CAN", "title": "Can", "cost": 100, "quantity": 20},
+            {"item_number": 11, "sku": "POSTAGE", "title": "Postage", "cost": 300, "fee": true},
+            {"item_number": 12, "sku": "SIX", "title": "Six", "cost": 500, "parts": [{"sku": "CAN", "quantity": 6}]}]}
+            => 200
+        "#;
+    play_at(&shop, "2025-12-01T09:00:00Z", stocking).await;
+    let report = r#"
+        PUT /v1/channels/etsy/orders/1 {"version": 1, "sold_at": "2025-12-30T15:00:00Z", "lines": [
+            {"sku": "SIX", "quantity": 2, "shipped": 1}, {"sku": "POSTAGE", "quantity": 1}]} => 200
+        GET /v1/sales?period=2025 => 200 {"total": {"net": {"units": 12, "amount": 1300}, "late": {"amount": 1300}}}
+        GET /v1/sales?period=2025&kits=whole
+            => 200 {"total": {"net": {"units": 2, "amount": 1300}, "late": {"amount": 1300}}}
+        GET /v1/sales?period=2026&kits=whole => 200 {"total": {"net": {"units": 0, "amount": 0}}}
+        GET /v1/stock?day=2025-12-31&after=9&limit=1 => 200 {"rows": [{"item_number": 10, "on_shelf": 14}]}
+        "#;
+    play_at(&shop, "2026-01-02T09:00:00Z", report).await;
+}
