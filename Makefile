@@ -11,7 +11,10 @@ export CARGO_TARGET_DIR
 # `source` compiles RocksDB even where micromamba could install a prebuilt one. Release builds always compile it.
 ROCKSDB ?=
 export ROCKSDB
-bench growth questions microbench test-systemd test-kubernetes: override ROCKSDB = source
+growth questions microbench test-systemd test-kubernetes: override ROCKSDB = source
+ifneq ($(ONLY) $(PROFILE),width dev)
+bench: override ROCKSDB = source
+endif
 
 # A number for cluster-config/config_N.toml, or a path. Default: the layout that is running, or else 4.
 LAYOUT ?=
@@ -70,16 +73,21 @@ RESUME ?=
 ITEMS ?=
 ORDERS ?=
 WATCHERS ?=
-# The cargo profile of `make cost` and `make microbench`: dist (default) or dev.
+# Some rows of `make bench ONLY=width`, separated by commas. SEED changes its data.
+ROWS ?=
+is_width = $(filter width,$(ONLY))
+# The cargo profile of `make cost`, `make microbench` and `make bench ONLY=width`: dist (default) or dev.
 PROFILE ?=
 # The profile of the programs that are measured. Only counts, not times, can be compared between development builds.
 measured := dist
 cost: measured := $(or $(PROFILE),dist)
+bench: measured := $(or $(and $(is_width),$(PROFILE)),dist)
 # DRIVER=loadgen uses our load generator instead of wrk.
 DRIVER ?=
 # Another version for `make bench` and `make cost` to compare with: a release such as 1.4.0, or a folder with its programs.
 BASELINE ?=
 baseline_commit = $(shell .ci/build/releases | awk '$$2 == "$(BASELINE)" { print $$1 }')
+baseline_programs = $(if $(baseline_commit),"$$(.ci/build/released $(baseline_commit) $(measured:dev=like-dev))",'$(BASELINE)')
 
 # The tag of the container images.
 TAG ?= local
@@ -98,7 +106,7 @@ secure := $(if $(filter yes,$(SECURE)),--secure)
 $(if $(filter-out yes no,$(EXAMPLES)),$(error EXAMPLES is yes or no, not $(EXAMPLES)))
 $(if $(filter-out source,$(ROCKSDB)),$(error ROCKSDB is source or empty, not $(ROCKSDB)))
 $(if $(filter-out long hosts simulation,$(SUITE))$(word 2,$(SUITE)),$(error SUITE is long, hosts or simulation, not $(SUITE)))
-$(if $(and $(filter cost,$(MAKECMDGOALS)),$(filter-out dist dev,$(PROFILE))),$(error PROFILE is dist or dev, not $(PROFILE)))
+$(if $(and $(filter cost $(if $(is_width),bench),$(MAKECMDGOALS)),$(filter-out dist dev,$(PROFILE))),$(error PROFILE is dist or dev, not $(PROFILE)))
 $(if $(filter-out yes no,$(FORCE)),$(error FORCE is yes or no, not $(FORCE)))
 $(if $(filter-out yes no,$(VOLUMES)),$(error VOLUMES is yes or no, not $(VOLUMES)))
 force := $(if $(filter yes,$(FORCE)),--force)
@@ -305,13 +313,21 @@ define measure
 		$(if $(SECONDS),--seconds '$(SECONDS)') $(if $(TIMES),--times '$(TIMES)') $(if $(ITEMS),--items '$(ITEMS)') \
 		$(if $(ORDERS),--orders '$(ORDERS)') $(if $(WATCHERS),--watchers '$(WATCHERS)') $(if $(RESUME),--resume) \
 		$(if $(filter loadgen,$(DRIVER)),--loadgen) $(if $(ROUND_TRIP),--round-trip '$(ROUND_TRIP)') \
-		$(if $(BASELINE),--baseline $(if $(baseline_commit),"$$(.ci/build/released $(baseline_commit) $(measured:dev=like-dev))",'$(BASELINE)')) \
-		$(if $(DOCS),--docs docs/benchmarks.md)
+		$(if $(BASELINE),--baseline $(baseline_programs)) $(if $(DOCS),--docs docs/benchmarks.md)
+endef
+
+width = tests/tools/width/run $(if $(SEED),--seed '$(SEED)') $(if $(ROWS),--rows '$(ROWS)')
+# The baseline may lack a feature, so its failed rows are no failure of this target.
+define measure_width
+	@.ci/build/programs $(BUILT)-$(measured) --profile $(measured)
+	$(if $(BASELINE),@rm -f run/bench/width-baseline.json; $(width) $(baseline_programs) --json run/bench/width-baseline.json || test -f run/bench/width-baseline.json)
+	@$(width) $(BUILT)-$(measured) --json run/bench/width.json
+	$(if $(BASELINE),@$(width) --show run/bench/width-baseline.json run/bench/width.json)
 endef
 
 ##@ Measure
-bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=1.4.0|FOLDER DOCS=yes RESUME=yes]
-	$(call measure,peers)
+bench: tools ## measures the store beside its peers, or with ONLY=width each feature [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=1.4.0|FOLDER DOCS=yes RESUME=yes]
+	$(if $(is_width),$(measure_width),$(call measure,peers))
 
 cost: tools ## counts the instructions, allocations, system calls, context switches and rows of one order [BASELINE=1.4.0|FOLDER PROFILE=dev]
 	$(call measure,cost)

@@ -1,7 +1,7 @@
 // What the tests, the helper for dev stores and the checkout example use of Node.js. Its own declarations are not in
 // every distribution of it.
 
-declare const process: { env: Record<string, string | undefined>; stdin: unknown; execPath: string };
+declare const process: { env: Record<string, string | undefined>; stdin: unknown; execPath: string; argv: string[] };
 
 declare module "node:child_process" {
   interface Handle {

@@ -1,0 +1,27 @@
+"""Reads beside 100 orders a second."""
+
+from dataclasses import replace
+
+from .. import load
+from ..shop import Shop
+from ..task import IDLE, Row, Task
+from .reads import title_search
+
+
+def search(shop: Shop) -> Task:
+    return replace(title_search(shop), floor=IDLE, catalogctl=None, library=None, page=None)
+
+
+def export(shop: Shop) -> Task:
+    return Task(
+        floor=IDLE,
+        http=lambda api: api.download("/v1/items:export"),
+        entries=shop.api.latest("/v1/items:summary", on_sale="any")["total"],
+        columns=("item_number",),
+    )
+
+
+ROWS = [
+    Row("busy-search", "searches beside sales reports and 100 orders a second", search, 1, beside=load.orders_and_reports),
+    Row("busy-export", "exports all items beside 100 orders a second", export, is_long=True, beside=load.orders),
+]
