@@ -1,4 +1,4 @@
-//! The forms for changing many items at once. Each item gets its own write, so a refused item does not block the rest.
+//! The forms for changing many items at once. A refused item does not block the rest.
 
 import { isolated, many } from "../../shared/dom.js";
 import { money } from "../../shared/settings.js";
@@ -11,7 +11,7 @@ import { invalid, percentField, priceField, selectField } from "../ui/fields.js"
 import { signed } from "../ui/format.js";
 import { topicField } from "../store/topics.js";
 
-/** @typedef {import("../types.js").Item & {revision?: number}} Item */
+/** @typedef {import("../types.js").Item} Item */
 /**
  * Opens a form for a bulk change. `isOneLocation` means that the items' stock figures cover only one location.
  * @typedef {(items: Item[], onDone: () => void, isOneLocation: boolean) => void} Form
@@ -19,7 +19,7 @@ import { topicField } from "../store/topics.js";
 /** @typedef {import("./bulk-job.js").Plan & {note?: string | false}} Plan */
 
 /** @type {(item: Item, from: unknown, to: unknown, guard?: object) => import("./bulk-job.js").Row} */
-const row = (item, from, to, guard) => ({ number: item.item_number, title: fullTitle(item), revision: item.revision, from, to, guard });
+const row = (item, from, to, guard) => ({ number: item.item_number, title: fullTitle(item), from, to, guard });
 
 /**
  * Starts a bulk change: shows the form, then a preview, and runs the job once the user confirms.

@@ -1,40 +1,37 @@
 //! The latest bulk change of items, with their old and new values. The job is kept in `localStorage`, so that any tab
-//! can continue or undo it. Tabs need no lock: each row has one idempotency key for applying and one for undoing, so
-//! all tabs get the same response. Each write states the value that it replaces, so even a late write cannot overwrite
-//! another change. A job is valid only until the store is restored or replaced. After that, finished rows may be lost,
-//! and item numbers may refer to other items.
+//! can continue or undo it. Tabs need no lock: all divide the rows into the same steps, and derive a request's
+//! idempotency key from its rows, so all get the same response. Each row states the value that it replaces, so even a
+//! late write cannot overwrite another change. A job is valid only until the store is restored or replaced. After that,
+//! finished rows may be lost, and item numbers may refer to other items.
 
 import { newKey } from "../../shared/api.js";
-import { Problem, get, unlessMissing } from "../store/requests.js";
-import { RETRY_WITHIN_MS, attempt, isUncertain } from "../store/writes.js";
+import { REASONS, sendRows } from "./bulk-request.js";
+import { Problem, get } from "../store/requests.js";
 
 /** @typedef {"cost" | "topic" | "on_sale" | "withdrawn"} Field */
 /**
- * The change of one item. `guard` has other fields that must be unchanged if the new value is risky (see `isRisky`).
- * @typedef {{number: number, title: string, revision?: number, from: any, to: any, guard?: object}} Row
+ * The change of one item. `guard` has other fields that must be unchanged if the new value is risky.
+ * @typedef {{number: number, title: string, from: any, to: any, guard?: object}} Row
  */
 /** @typedef {{name: string, field: Field, rows: Row[]}} Plan */
 /** @typedef {"apply" | "undo"} Direction */
 /**
- * How far a job has got. `sentAt` is when the row at index `next` was first sent, if its response is outstanding.
- * @typedef {{next: number, sentAt?: number, refused: Record<number, string>}} Progress
+ * How far a job has got. The current step begins at the row with the index `next`. While its response is outstanding,
+ * `sentAt` is when it was first sent, and `revision` one that the store had reached before.
+ * @typedef {{next: number, sentAt?: number, revision?: number, refused: Record<number, string>}} Progress
  */
 /** @typedef {{revision: number, cursor?: string}} Position The store's revision and feed cursor. */
 
 export const STORAGE_KEY = "admin-bulk";
+/** The most rows that the store takes in a batch. */
+const BATCH_ROWS = 1000;
+/** Each withdrawal is a request of its own. A browser sends this many requests at once, even over HTTP/1.1. */
+const PARALLEL_WITHDRAWALS = 6;
 const CHECK_STORE_MS = 2000;
-/** A row that still fails after this many checks of the store pauses the job. */
+/** A request that still fails after this many checks of the store pauses the job. */
 const MAX_CHECKS = 5;
 /** A jump in the revision of more than this value indicates a restore. Ordinary writes cannot cause such a jump. */
 const RESTORE_JUMP = 1e9;
-
-/** @type {Record<string, string>} */
-const REASONS = {
-  "edit-conflict": "Somebody has changed it in the meantime.",
-  "no-such-item": "It has been withdrawn.",
-  "price-needed": "It has no price. Set one first.",
-  unconfirmed: "Its change was never confirmed, and is too old to repeat safely. Check it.",
-};
 
 /**
  * The values that `localStorage` refused to store, which are kept in memory instead.
@@ -65,13 +62,6 @@ function save(part, value) {
   }
 }
 
-/**
- * Whether the new value is a price of zero or an activation. Combined with somebody else's edit, either change could
- * put an item on sale for free.
- * @type {(value: unknown) => boolean}
- */
-const isRisky = (value) => value === 0 || value === true;
-
 /** @type {(row: Row) => Row} */
 const reversed = (row) => ({ ...row, from: row.to, to: row.from });
 
@@ -94,7 +84,8 @@ export function lastJob() {
  */
 export function newJob(plan) {
   lastJob()?.forget();
-  const job = new BulkJob({ ...plan, id: newKey(), time: new Date().toISOString() });
+  const stepRows = plan.field === "withdrawn" ? PARALLEL_WITHDRAWALS : BATCH_ROWS;
+  const job = new BulkJob({ ...plan, stepRows, id: newKey(), time: new Date().toISOString() });
   save("plan", job.plan);
   save("id", job.plan.id);
   return (last = job);
@@ -107,13 +98,15 @@ export class BulkJob {
    */
   #known = {};
   #checkedAt = 0;
+  /** The store's revision at the last check. */
+  #revision = 0;
   /**
    * Whether the store was restored or replaced after the job began. The flag is not saved, because the original store
    * may come back at the same address.
    */
   isStale = false;
 
-  /** @param {Plan & {id: string, time: string}} plan */
+  /** @param {Plan & {id: string, time: string, stepRows?: number}} plan without `stepRows`, a step has one row */
   constructor(plan) {
     this.plan = plan;
   }
@@ -140,10 +133,9 @@ export class BulkJob {
    * @returns {{total: number, left: number}}
    */
   count(direction = this.direction) {
-    const { next } = this.#progress(direction);
-    if (direction === "apply") return { total: this.plan.rows.length, left: this.plan.rows.length - next };
-    const touched = this.#touched();
-    return { total: touched.length, left: touched.filter((index) => index >= next).length };
+    const { next, refused } = this.#progress(direction);
+    const indexes = this.#indexes(direction);
+    return { total: indexes.length, left: indexes.filter((index) => index >= next && !refused[index]).length };
   }
 
   /** @returns {{row: Row, why: string}[]} */
@@ -173,56 +165,89 @@ export class BulkJob {
     const position = await positionAfter(load(part));
     this.isStale = !position;
     this.#checkedAt = Date.now();
+    this.#revision = position?.revision ?? 0;
     if (position && this.isCurrent) save(part, position);
   }
 
   /**
-   * Sends the job's next row. Throws a `Problem` if the job cannot continue at the moment.
+   * Sends the job's next step. Throws a `Problem` if the job cannot continue at the moment.
    * @param {Direction} direction
    */
   async sendNext(direction) {
+    await this.#requireSameStore();
     if (!this.isCurrent || direction !== this.direction) {
       throw new Problem({ status: 409, data: { detail: `another tab has ${this.isCurrent ? "begun to undo" : "dismissed"} this change` } });
     }
-    const { next } = this.#progress(direction);
-    const index = direction === "apply" ? next : this.#touched().find((one) => one >= next);
-    if (index === undefined || index === this.plan.rows.length) return;
     // A write without a response could still take effect after its undo, so complete that write first.
-    await this.#settle(index === this.#progress("apply").next ? "apply" : direction, index);
-  }
-
-  /** @type {(direction: Direction, index: number) => Promise<void>} */
-  async #settle(direction, index) {
-    const { refused, sentAt = Date.now() } = this.#progress(direction);
-    this.#save(direction, { next: index, refused, sentAt });
-    const row = direction === "apply" ? this.plan.rows[index] : reversed(this.plan.rows[index]);
-    const key = `${this.plan.id}.${direction}.${index}`;
-    const why = await this.#send(row, key, sentAt);
-    // Save the progress only if no other tab has moved past this row in the meantime.
-    if (this.#progress(direction).next === index) this.#save(direction, { next: index + 1, refused: why ? { ...refused, [index]: why } : refused });
+    await this.#settle(this.#progress("apply").sentAt ? "apply" : direction);
   }
 
   /**
-   * Sends a row. Its retries pause whenever a check is due, so that none reaches a store that was restored meanwhile.
-   * @type {(row: Row, key: string, sentAt: number) => Promise<string>}
+   * Sends the current step, and records the results. After a refusal, the step stays current with its other rows.
+   * @param {Direction} direction
    */
-  async #send(row, key, sentAt) {
-    const isChecked = () => Math.abs(Date.now() - this.#checkedAt) <= CHECK_STORE_MS;
+  async #settle(direction) {
+    const progress = this.#progress(direction);
+    const { next, refused, sentAt = Date.now(), revision = progress.sentAt ? 0 : this.#revision } = progress;
+    const end = this.#endOfStep(next);
+    const openRows = () => this.#indexes(direction).filter((index) => index >= next && index < end && !this.#progress(direction).refused[index]);
+    const indexes = openRows();
+    this.#save(direction, { next, refused, sentAt, revision });
+    const requests = this.plan.field === "withdrawn" || indexes.length === 0 ? indexes.map((index) => [index]) : [indexes];
+    const sent = requests.map((request) => this.#send(direction, request, { sentAt, revision }));
+    // Report a failure only once no request is under way.
+    await Promise.allSettled(sent);
+    const results = (await Promise.all(sent)).flat();
+    // Save the progress only if no other tab has recorded these results in the meantime.
+    if (this.#progress(direction).next !== next || openRows().length !== indexes.length) return;
+    const reasons = Object.fromEntries(indexes.map((index, at) => [index, results[at]]).filter(([, why]) => why));
+    this.#save(direction, { next: results.includes(null) ? next : end, refused: { ...refused, ...reasons } });
+  }
+
+  /**
+   * Sends a request. Its retries pause whenever a check is due, so that none reaches a store that was restored
+   * meanwhile.
+   * @type {(direction: Direction, indexes: number[], first: {sentAt: number, revision: number}) =>
+   * Promise<import("./bulk-request.js").Result[]>}
+   */
+  async #send(direction, indexes, first) {
+    const rows = indexes.map((index) => (direction === "apply" ? this.plan.rows[index] : reversed(this.plan.rows[index])));
+    // A step only ever loses rows, so its first row and the number of the others identify the request.
+    const others = indexes.length > 1 ? `.${indexes.length - 1}` : "";
+    const key = `${this.plan.id}.${direction}.${indexes[0]}${others}`;
     for (let checks = 1; ; checks += 1) {
-      if (!isChecked()) await this.checkStore();
-      if (this.isStale) throw new Problem({ status: 410, data: {} });
+      await this.#requireSameStore();
       try {
-        return await sendRow(this.plan.field, row, { key, sentAt, mayRetry: isChecked });
+        return await sendRows(this.plan.field, rows, { ...first, key, mayRetry: () => this.#isChecked });
       } catch (error) {
         if (!(error instanceof Problem && error.isTransient) || checks === MAX_CHECKS) throw error;
       }
     }
   }
 
+  get #isChecked() {
+    return Math.abs(Date.now() - this.#checkedAt) <= CHECK_STORE_MS;
+  }
+
+  async #requireSameStore() {
+    if (!this.#isChecked) await this.checkStore();
+    if (this.isStale) throw new Problem({ status: 410, data: {} });
+  }
+
+  /** @param {number} first the index of the step's first row */
+  #endOfStep(first) {
+    return Math.min(first + (this.plan.stepRows ?? 1), this.plan.rows.length);
+  }
+
+  /** @type {(direction: Direction) => number[]} */
+  #indexes(direction) {
+    return direction === "apply" ? [...this.plan.rows.keys()] : this.#touched();
+  }
+
   /** @returns {number[]} the indexes of the rows that were changed, or may have been */
   #touched() {
     const { next, sentAt, refused } = this.#progress("apply");
-    return [...Array(sentAt ? next + 1 : next).keys()].filter((index) => !refused[index]);
+    return [...Array(sentAt ? this.#endOfStep(next) : next).keys()].filter((index) => !refused[index]);
   }
 
   /** @param {Direction} direction */
@@ -261,35 +286,4 @@ async function positionAfter(earlier) {
   }
   const advance = earlier ? page.revision - earlier.revision : 0;
   return advance < 0 || advance > RESTORE_JUMP ? null : { revision: page.revision, cursor: page.next };
-}
-
-/**
- * Sends the change for one item. Returns the reason if the item was left unchanged, and otherwise "".
- * @type {(field: Field, row: Row, sending: {key: string, sentAt: number, mayRetry: () => boolean}) => Promise<string>}
- */
-async function sendRow(field, { number, revision, from, to, guard }, { key, sentAt, mayRetry }) {
-  const path = `/v1/items/${number}`;
-  const read = async () => {
-    const item = await get(path, { read: "linearizable" }).catch(unlessMissing);
-    return item ? { on_sale: true, ...item } : { withdrawn: true };
-  };
-  // After this long, the store may have forgotten the idempotency key, so a retry could overwrite an old value that
-  // somebody has put back on purpose.
-  if (Date.now() - sentAt > RETRY_WITHIN_MS) {
-    const item = await read();
-    if (item[field] === to) return "";
-    if (item.revision !== revision) return "unconfirmed";
-  }
-  const body = { [field]: to, if_unchanged: { [field]: from, ...(isRisky(to) && guard) } };
-  try {
-    await attempt(field === "withdrawn" ? { method: "DELETE", path } : { method: "PATCH", path, body }, key, mayRetry);
-    return "";
-  } catch (error) {
-    if (!(error instanceof Problem)) throw error;
-    // Only the operator can lift a block, and the other rows must not wait for that.
-    if (error.code === "request-blocked") return (await read())[field] === to ? "" : error.message;
-    if (isUncertain(error)) throw error;
-    if (error.code === "expired") return (await read())[field] === to ? "" : "unconfirmed";
-    return error.code in REASONS ? error.code : error.message;
-  }
 }

@@ -16,6 +16,7 @@ import { unconfirmedNotices } from "../store/writes.js";
 
 const RETRY_MS = 2000;
 const STALE = "The store has been restored or replaced, so this change can be neither continued nor undone. Check its items.";
+const OVERTAKEN = "Another tab has begun to undo this change.";
 
 /** The notice about the latest bulk change, which appears above every page of the admin. */
 const notice = h("section", { class: "bulk-status", "aria-label": "Last change of many items" });
@@ -47,7 +48,7 @@ export function run(job, onClose = undefined) {
     sendNext: () => job.sendNext(direction),
     remarks,
     success: () => `${direction === "undo" ? "Undone" : "Done"}: ${many(job.count(direction).total - job.refusals(direction).length, "item")}.`,
-    failure: () => job.isStale && STALE,
+    failure: () => (job.isStale ? STALE : job.direction !== direction && OVERTAKEN),
     otherAction: () => undoButton(job),
     onRest: drawNotice,
     onClose,

@@ -1,7 +1,7 @@
 //! Reads the orders to ship, oldest first, and the stock of their items.
 
 import { isolated } from "../../shared/dom.js";
-import { getItems, itemFilter } from "../ui/item-search.js";
+import { getItemsByNumber, itemFilter } from "../ui/item-search.js";
 import { locationName } from "../store/locations.js";
 import { getRows } from "../store/requests.js";
 import { dueAt, unmatchedOf } from "./parcels.js";
@@ -14,8 +14,6 @@ import { dueAt, unmatchedOf } from "./parcels.js";
  */
 
 const PAGE_SIZE = 1000;
-/** Limits the item numbers per request, so that the URL is short enough for any proxy. */
-const ITEMS_PER_REQUEST = 200;
 
 /** @type {(query: Record<string, string>) => Scope} */
 export const scopeOf = ({ location, channel, item, ready }) => ({ location, channel, item, ready });
@@ -88,12 +86,7 @@ export async function withUnmatchedLines({ channel, item }, signal) {
  * Reads the items, with their stock, that the orders still have to ship.
  * @type {(orders: Order[], signal: AbortSignal, withAttributes?: boolean) => Promise<import("../types.js").Item[]>}
  */
-export async function itemsOf(orders, signal, withAttributes = false) {
+export function itemsOf(orders, signal, withAttributes = false) {
   const all = [...new Set(orders.flatMap((order) => dueAt(order).map(({ item_number }) => item_number)))];
-  const items = [];
-  for (let start = 0; start < all.length; start += ITEMS_PER_REQUEST) {
-    const numbers = all.slice(start, start + ITEMS_PER_REQUEST).join(",");
-    items.push(...(await getItems({ numbers, attributes: String(withAttributes), limit: ITEMS_PER_REQUEST }, signal)).rows);
-  }
-  return items;
+  return getItemsByNumber(all, { attributes: String(withAttributes) }, signal);
 }

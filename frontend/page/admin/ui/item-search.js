@@ -11,10 +11,29 @@ import { address } from "./widgets.js";
 /** @typedef {{rows: Item[], next: string | null, revision?: number, total?: number, exact?: Item[]}} Items */
 /** @typedef {{items: Item[], revision: number, isProductNumber: boolean}} Coded */
 
+/** Limits the item numbers per request, so that the URL is short enough for any proxy. */
+const NUMBERS_PER_READ = 200;
+const PARALLEL_READS = 5;
+
 const defaults = () => ({ stock: true, on_sale: may("read") && "any", limit: PAGE_SIZE });
 
 /** @type {(query: Query, signal?: AbortSignal) => Promise<Items>} */
 export const getItems = (filter, signal = undefined) => getRows("items", { ...defaults(), ...filter }, signal);
+
+/**
+ * Reads any number of items. Withdrawn items are omitted, and so are hidden ones without the right `read`.
+ * @type {(numbers: number[], filter: Query, signal?: AbortSignal) => Promise<Item[]>}
+ */
+export async function getItemsByNumber(numbers, filter, signal = undefined) {
+  const left = [...numbers];
+  const items = [];
+  while (left.length > 0) {
+    const parts = Array.from({ length: PARALLEL_READS }, () => left.splice(0, NUMBERS_PER_READ)).filter((part) => part.length > 0);
+    const pages = await Promise.all(parts.map((part) => getItems({ ...filter, numbers: part.join(), limit: NUMBERS_PER_READ }, signal)));
+    items.push(...pages.flatMap(({ rows }) => rows));
+  }
+  return items;
+}
 
 /** @type {(items: Item[]) => Item[]} */
 const distinct = (items) => [...new Map(items.map((item) => [item.item_number, item])).values()];

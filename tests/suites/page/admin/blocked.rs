@@ -5,7 +5,7 @@ use tests::Options;
 
 use super::{
     Admin, DIALOG,
-    bulk::{mugs, preview_a_rise, prices},
+    bulk::{many_mugs, mugs, other_prices, preview_a_rise_of},
     scan::RESULT,
 };
 
@@ -60,11 +60,11 @@ async fn the_stockroom_and_the_counter_go_on_after_a_blocked_request() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_of_many_items_passes_over_a_blocked_one() {
-    let Some(admin) = Admin::start("admin-blocked-bulk", with_block(mugs())).await else { return };
-    preview_a_rise(&admin).await;
+async fn a_change_of_many_items_passes_over_a_blocked_batch() {
+    let Some(admin) = Admin::start("admin-blocked-bulk", with_block(many_mugs(1002))).await else { return };
+    preview_a_rise_of(&admin, "Select all 1,002").await;
     block_next_write(&admin, 0).await;
-    admin.choose("Change 5 items").await;
-    admin.sees(DIALOG, "Done: 4 items. 1 item left unchanged: Mug 1: This request is blocked").await;
-    assert_eq!(prices(&admin).await, json!([1000, 1100, 1100, 1100, 1100]));
+    admin.choose("Change 1,002 items").await;
+    admin.sees(DIALOG, "Done: 2 items. 1,000 items left unchanged: Mug 1: This request is blocked").await;
+    assert_eq!(other_prices(&admin, 1000).await, json!({"1001": 1100, "1002": 1100}));
 }

@@ -1,9 +1,10 @@
 //! Lists that sort, filter and count; changes of many items; and the settings.
 
 use cluster_layout::Right;
-use serde_json::{Value, json};
+use reqwest::Method;
+use serde_json::{Map, Value, json};
 use server_kit::security::token_file;
-use tests::{Options, TestCluster};
+use tests::{Options, Request, TestCluster};
 
 use super::{Admin, DIALOG, VIEW, basket};
 use crate::browser::browser;
@@ -82,10 +83,14 @@ async fn many_items_are_selected_and_changed() {
     admin.has_no_errors().await;
 }
 
-/// Five items at 10.00.
-pub(super) fn mugs() -> Options {
-    let rows: String = (1..=5).map(|n| format!("{n},Mug {n},Mugs,1000,9\n")).collect();
+/// Items at 10.00. A batch has 1,000.
+pub(super) fn many_mugs(count: u64) -> Options {
+    let rows: String = (1..=count).map(|n| format!("{n},Mug {n},Mugs,1000,9\n")).collect();
     Options::single().items_csv(format!("item_number,title,topic,cost,quantity\n{rows}"))
+}
+
+pub(super) fn mugs() -> Options {
+    many_mugs(5)
 }
 
 pub(super) async fn five_mugs(name: &str) -> Option<Admin> {
@@ -97,13 +102,27 @@ pub(super) async fn prices(admin: &Admin) -> Value {
     page["items"].as_array().unwrap().iter().map(|item| item["cost"].clone()).collect()
 }
 
-/// Presses a button, and waits until the write of `item` hangs, before or after the store. `resume()` lets it go on.
+/// The prices that differ from `usual`, by item number.
+pub(super) async fn other_prices(admin: &Admin, usual: u64) -> Value {
+    let mut others = Map::new();
+    let mut after = String::new();
+    loop {
+        let page = admin.get(&format!("/v1/items?read=linearizable&limit=1000{after}")).await;
+        let items = page["items"].as_array().unwrap().iter().filter(|item| item["cost"] != usual);
+        others.extend(items.map(|item| (item["item_number"].to_string(), item["cost"].clone())));
+        let Some(next) = page["next"].as_str() else { return others.into() };
+        after = format!("&after={next}");
+    }
+}
+
+/// Presses a button, and waits until the batch with `item` hangs, before or after the store. `resume()` lets it go on.
 pub(super) async fn run_until(admin: &Admin, label: &str, item: u64, is_delivered: bool) {
     let script = format!(
         "const ask = fetch;
          addEventListener('beforeunload', (event) => event.stopImmediatePropagation(), true);
          window.fetch = async (url, options) => {{
-           if (url !== '/v1/items/{item}' || options.method !== 'PATCH' || window.resume) return ask(url, options);
+           const hasItem = url === '/v1/items:batch' && JSON.parse(options.body).items.some((row) => row.item_number === {item});
+           if (!hasItem || window.resume) return ask(url, options);
            if ({is_delivered}) await ask(url, options);
            await new Promise((resolve) => (window.resume = resolve));
            return ask(url, options);
@@ -115,18 +134,67 @@ pub(super) async fn run_until(admin: &Admin, label: &str, item: u64, is_delivere
 }
 
 pub(super) async fn preview_a_rise(admin: &Admin) {
+    preview_a_rise_of(admin, "Select this page").await;
+}
+
+pub(super) async fn preview_a_rise_of(admin: &Admin, selection: &str) {
     admin.visit("items", "Mug 5").await;
-    admin.choose("Select this page").await;
+    admin.choose(selection).await;
     admin.choose("Change price").await;
     admin.fill("percent", "+10").await;
     admin.submit().await;
 }
 
+/// Moves the page on by two days, after which the store has forgotten the idempotency keys.
+async fn forget_keys(admin: &Admin) {
+    let script = "const [now, ask] = [Date.now, fetch];
+         Date.now = () => now() + 48 * 3600_000;
+         window.fetch = (url, options) => {
+           if (options.method === 'POST') options.headers['idempotency-key'] += '.forgotten';
+           return ask(url, options);
+         };";
+    admin.script(script).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn thousands_of_prices_take_a_few_requests_however_many_are_refused() {
+    let Some(admin) = Admin::start("admin-bulk-requests", many_mugs(2500)).await else { return };
+    preview_a_rise_of(&admin, "Select all 2,500").await;
+    let edits: Vec<_> = (1..=300).map(|n| json!({"item_number": 3 * n, "cost": 1100})).collect();
+    admin.post("/v1/items:batch", json!({"existing": "update", "items": edits})).await;
+    admin.client.send(Request::new(Method::DELETE, admin.cluster.front() + "/v1/items/2")).await.expect(204);
+    // A retry repeats its key or its address, so it does not count.
+    let count = "const ask = fetch;
+         window.writes = new Set();
+         window.reads = new Set();
+         window.fetch = (url, options) => {
+           if (options.method !== 'GET') writes.add(options.headers['idempotency-key']);
+           else if (url.includes('linearizable') && !url.includes(':changes')) reads.add(url);
+           return ask(url, options);
+         };";
+    admin.script(count).await;
+    admin.choose("Change 2,500 items").await;
+    let result = "Done: 2,199 items. 301 items left unchanged: Mug 2: It has been withdrawn. Mug 3: Somebody has";
+    admin.sees(DIALOG, result).await;
+    admin.looks_right("bulk-many-refused").await;
+    assert_eq!(admin.value("[writes.size, reads.size]").await, json!([4, 5]));
+    assert_eq!(other_prices(&admin, 1100).await, json!({}));
+
+    admin.choose("Close").await;
+    admin.choose("Undo").await;
+    admin.choose("Change back 2,199 items").await;
+    admin.sees(DIALOG, "Undone: 2,199 items.").await;
+    assert_eq!(admin.value("[writes.size, reads.size]").await, json!([7, 5]));
+    let edited: Map<_, _> = (1..=300).map(|n| ((3 * n).to_string(), json!(1100))).collect();
+    assert_eq!(other_prices(&admin, 1000).await, Value::from(edited));
+    admin.has_no_errors().await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_interrupted_change_is_continued_and_undone() {
-    let Some(admin) = five_mugs("admin-bulk-reload").await else { return };
-    preview_a_rise(&admin).await;
-    run_until(&admin, "Change 5 items", 2, true).await;
+    let Some(admin) = Admin::start("admin-bulk-reload", many_mugs(3005)).await else { return };
+    preview_a_rise_of(&admin, "Select all 3,005").await;
+    run_until(&admin, "Change 3,005 items", 1001, true).await;
     admin.reload().await;
     admin.sees(NOTICE, "Not finished: Change prices by +10%").await;
     admin.looks_right("bulk-unfinished").await;
@@ -134,63 +202,62 @@ async fn an_interrupted_change_is_continued_and_undone() {
     admin.choose("Change price").await;
     admin.sees(DIALOG, "Finish the last change first").await;
     admin.choose("Close").await;
-    run_until(&admin, "Continue", 4, true).await;
+    run_until(&admin, "Continue", 2004, true).await;
     admin.reload().await;
-    admin.sees(NOTICE, "3 of 5 items done.").await;
+    admin.sees(NOTICE, "2,000 of 3,005 items done.").await;
 
-    // Two days later the store has forgotten the keys, and somebody has put a price back.
-    admin.patch("/v1/items/4", json!({"cost": 1000})).await;
-    admin
-        .script(
-            "const [now, ask] = [Date.now, fetch];
-             Date.now = () => now() + 48 * 3600_000;
-             window.fetch = (url, options) => {
-               if (options.method === 'PATCH') options.headers['idempotency-key'] += '.forgotten';
-               return ask(url, options);
-             };",
-        )
-        .await;
+    // Somebody has put a price back.
+    admin.patch("/v1/items/2004", json!({"cost": 1000})).await;
+    forget_keys(&admin).await;
     admin.choose("Continue").await;
-    admin.sees(DIALOG, "Done: 4 items. 1 item left unchanged: Mug 4: Its change was never confirmed").await;
-    assert_eq!(prices(&admin).await, json!([1100, 1100, 1100, 1000, 1100]));
+    admin.sees(DIALOG, "Done: 3,004 items. 1 item left unchanged: Mug 2004: Its change was never confirmed").await;
+    assert_eq!(other_prices(&admin, 1100).await, json!({"2004": 1000}));
 
-    // A sale is no edit, and the price of item 4 is not this job's.
+    // A sale is no edit, and the price of item 2004 is not this job's.
     admin.create("/v1/orders", basket("ada", 1, 1)).await;
     admin.patch("/v1/items/3", json!({"cost": 7})).await;
-    admin.patch("/v1/items/4", json!({"cost": 1100})).await;
+    admin.patch("/v1/items/2004", json!({"cost": 1100})).await;
     admin.reload().await;
     admin.choose("Undo").await;
-    run_until(&admin, "Change back 4 items", 2, true).await;
+    run_until(&admin, "Change back 3,004 items", 3, true).await;
     admin.reload().await;
+    run_until(&admin, "Continue", 1001, true).await;
+    admin.reload().await;
+    run_until(&admin, "Continue", 3001, false).await;
+    admin.reload().await;
+
+    // A batch that never arrived is sent days later, although one of its items has sold since.
+    admin.create("/v1/orders", basket("ada", 3001, 1)).await;
+    forget_keys(&admin).await;
     admin.choose("Continue").await;
-    admin.sees(DIALOG, "Undone: 3 items. 1 item left unchanged: Mug 3: Somebody has changed it").await;
-    assert_eq!(prices(&admin).await, json!([1000, 1000, 7, 1100, 1000]));
+    admin.sees(DIALOG, "Undone: 3,003 items. 1 item left unchanged: Mug 3: Somebody has changed it").await;
+    assert_eq!(other_prices(&admin, 1000).await, json!({"3": 7, "2004": 1100}));
     admin.has_no_errors().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn another_tab_cannot_repeat_a_change_but_can_undo_it() {
-    let Some(admin) = five_mugs("admin-bulk-tabs").await else { return };
+    let Some(admin) = Admin::start("admin-bulk-tabs", many_mugs(2005)).await else { return };
     let first = admin.tab().await;
     preview_a_rise(&admin).await;
     let second = admin.open_tab().await;
-    preview_a_rise(&admin).await;
-    run_until(&admin, "Change 5 items", 3, false).await;
+    preview_a_rise_of(&admin, "Select all 2,005").await;
+    run_until(&admin, "Change 2,005 items", 1001, false).await;
 
     admin.turn_to(&first).await;
-    admin.sees(NOTICE, "2 of 5 items done.").await;
-    admin.choose("Change 5 items").await;
+    admin.sees(NOTICE, "1,000 of 2,005 items done.").await;
+    admin.choose("Change 50 items").await;
     admin.sees(DIALOG, "Finish the last change first").await;
     admin.choose("Close").await;
     admin.choose("Undo").await;
-    admin.choose("Change back 3 items").await;
-    admin.sees(DIALOG, "Undone: 3 items.").await;
+    admin.choose("Change back 2,000 items").await;
+    admin.sees(DIALOG, "Undone: 2,000 items.").await;
 
     admin.turn_to(&second).await;
     admin.sees(NOTICE, "Finished: Undo").await;
     admin.script("resume()").await;
     admin.sees(DIALOG, "Another tab has begun to undo this change").await;
-    assert_eq!(prices(&admin).await, json!([1000, 1000, 1000, 1000, 1000]));
+    assert_eq!(other_prices(&admin, 1000).await, json!({}));
     admin.has_no_errors().await;
 }
 

@@ -92,7 +92,7 @@ async fn a_restore_ends_a_change_that_is_under_way() {
         preview_a_rise(&admin).await;
         run_until(&admin, "Change 5 items", 3, true).await;
         admin.reload().await;
-        admin.sees(NOTICE, "2 of 5 items done.").await;
+        admin.sees(NOTICE, "0 of 5 items done.").await;
 
         admin.cluster.replace_with(&backup).await.unwrap();
         admin.script("const now = Date.now; Date.now = () => now() + 60_000").await;

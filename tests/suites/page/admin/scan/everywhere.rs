@@ -327,7 +327,7 @@ async fn dialogs_of_a_bulk_change(admin: &Admin) {
     admin.submit().await;
     admin.sees(DIALOG, "Back").await;
     admin.scan_all_over_dialog().await;
-    admin.close_gate("options.method === 'PATCH'").await;
+    admin.close_gate("url === '/v1/items:batch'").await;
     admin.click("#admin-dialog .primary").await;
     admin.until("atGate > 0").await;
     admin.scan_all_over_dialog().await;
