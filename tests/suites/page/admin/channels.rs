@@ -85,6 +85,31 @@ async fn shortages_are_owed_and_promises_are_kept() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_menu_of_channels_reads_many_orders_only_when_it_is_used() {
+    let Some(admin) = Admin::start("admin-channel-menu", tests::Options::single()).await else { return };
+    let order = |channel| json!({"channel": channel, "lines": [{"item_number": 1, "quantity": 1}]});
+    admin.post("/v1/orders", order("fair")).await;
+    admin.post("/v1/orders:batch", json!({"orders": vec![order("web"); 60]})).await;
+    let record = "const ask = fetch;
+         window.limits = [];
+         window.fetch = (url, options) => {
+           const { pathname, searchParams } = new URL(url, location);
+           if (pathname === '/v1/orders') limits.push(Number(searchParams.get('limit')));
+           return ask(url, options);
+         };";
+    admin.before_each_page(&format!("{{ {record} }}")).await;
+    admin.visit("", "Net sales").await;
+    admin.until("document.querySelector('[name=known-channel] [value=web]')").await;
+    // The card "To do" counts up to 101 orders.
+    assert_eq!(admin.value("limits.filter((limit) => limit > 101)").await, json!([]));
+
+    admin.click("[name=known-channel]").await;
+    admin.until("document.querySelector('[name=known-channel] [value=fair]')").await;
+    assert_eq!(admin.value("limits.filter((limit) => limit > 101)").await, json!([1000]));
+    admin.has_no_errors().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_channels_order_is_shown_once_under_its_number() {
     let Some(admin) = Admin::with_shipments("admin-channels").await else { return };
     admin.create("/v1/orders", basket("ann", 1, 1)).await;
