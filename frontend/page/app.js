@@ -89,7 +89,9 @@ let adminTitle = "";
 
 /** Customers never download the admin's modules. */
 async function openAdmin() {
-  const { Admin } = await import("./admin/main.js");
+  const { Admin } = await import("./admin/main.js").catch((cause) => {
+    throw new Error("the Admin view could not be loaded, because the store was upgraded or could not be reached", { cause });
+  });
   admin ??= new Admin(byId("admin-view"), showState, (title) => {
     adminTitle = `${title} · `;
     drawName();
@@ -100,7 +102,7 @@ async function openAdmin() {
 function drawName() {
   document.title = (view === "admin" ? adminTitle : "") + TITLES[view] + shopName();
   setText(document.querySelector(".brand span"), shopName());
-  const icon = isExample() ? "/page/icon.svg" : "/page/bag.svg";
+  const icon = new URL(isExample() ? "./icon.svg" : "./bag.svg", import.meta.url).pathname;
   setAttr(document.querySelector(".brand img"), "src", icon);
   setAttr(document.querySelector("link[rel=icon]"), "href", icon);
 }

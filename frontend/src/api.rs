@@ -31,7 +31,7 @@ use axum::{Router, body::Body, routing::any};
 use http_api::{
     backend::{Backend, request::Call},
     items::{ItemName, ItemPage, check_encoding, parse_list},
-    response::{MIN_REVISION, NO_STORE, ProblemCode, Refused, Surface, or_not_modified},
+    response::{MIN_REVISION, NO_STORE, ProblemCode, Surface, or_not_modified},
     routes::{self, Server, Target},
 };
 use hyper::{
@@ -47,6 +47,7 @@ use crate::{
         fill::Source,
         response::{CachedValue, page_key},
     },
+    compression::{self, Coding},
     front::Front,
     page,
     reply::{self, Reply},
@@ -138,27 +139,29 @@ pub fn answer(front: Arc<Front>, request: Request) -> Answering {
 }
 
 fn route(front: Arc<Front>, mut request: Request) -> Answering {
+    let coding = Coding::of(&request);
     // The compatible routes parse their own paths, so they skip the cost of the axum router.
     if Target::of(request.uri().path()).is_compatible() {
         return Box::pin(async move {
             let answered = compat::answer(&front, &mut Call::new(front.clone(), request.map(Body::new))).await;
-            finish(&front, answered.unwrap_or_else(|refused| refused.into_reply(Surface::Compatible)))
+            finish(&front, coding, answered.unwrap_or_else(|refused| refused.into_reply(Surface::Compatible))).await
         });
     }
     request.extensions_mut().insert::<Arc<dyn Backend>>(front.clone());
     let routed = ROUTER.clone().call(request);
     Box::pin(async move {
         let Ok(reply) = routed.await;
-        finish(&front, reply)
+        finish(&front, coding, reply).await
     })
 }
 
-fn finish(front: &Front, mut reply: Reply) -> Reply {
+async fn finish(front: &Front, coding: Coding, mut reply: Reply) -> Reply {
     reply.headers_mut().entry(CACHE_CONTROL).or_insert(NO_STORE);
     if let Some(ProblemCode(code)) = reply.extensions().get() {
         front.gate.refusals().count(code);
     }
-    reply
+    // The future is boxed, so that its size does not burden orders and small reads.
+    if compression::is_large(&reply) { Box::pin(compression::apply(front, coding, reply)).await } else { reply }
 }
 
 /// Answers a request, and logs its method, path, status and duration.
@@ -166,7 +169,7 @@ pub async fn answer_and_log(front: Arc<Front>, request: Request) -> Reply {
     let begun = Instant::now();
     let line = format!("{} {}", request.method(), http_api::redact::target(request.uri()));
     let reply = match cached_reply(&front, &request) {
-        Some(reply) => reply,
+        Some(reply) => compression::apply(&front, Coding::of(&request), reply).await,
         None => answer(front, request).await,
     };
     tracing::info!(status = reply.status().as_u16(), ms = begun.elapsed().as_millis(), "{line}");
@@ -174,10 +177,5 @@ pub async fn answer_and_log(front: Arc<Front>, request: Request) -> Reply {
 }
 
 async fn page_file(call: Call) -> Reply {
-    let name = call.path().strip_prefix("/page/");
-    let allowed = if name.is_none_or(page::has) { call.allow(&["GET", "HEAD"]) } else { Err(Refused::not_found()) };
-    match allowed {
-        Err(refused) => refused.into_reply(Surface::Compatible),
-        Ok(()) => page::file(name.unwrap_or("index.html"), call.if_none_match().as_deref(), call.image_origins()),
-    }
+    page::file(&call).unwrap_or_else(|refused| refused.into_reply(Surface::Compatible))
 }

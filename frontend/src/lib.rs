@@ -6,6 +6,7 @@
 mod api;
 mod broadcast;
 pub mod cache;
+mod compression;
 pub mod file_reader;
 pub mod front;
 pub mod isolation;

@@ -85,5 +85,8 @@ pub fn cached_response(response: &CachedResponse, cache_status: HeaderValue) -> 
     if let Some(etag) = &response.etag {
         headers.insert(ETAG, etag.clone());
     }
+    if let Some(memo) = &response.memo {
+        reply.extensions_mut().insert(memo.clone());
+    }
     http_api::off_sale::marked(reply, response.off_sale)
 }

@@ -18,6 +18,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::{
     api::{self, Request},
+    compression::{self, Coding},
     front::Front,
     reply::Reply,
 };
@@ -56,7 +57,7 @@ type Answer = Result<Reply, Infallible>;
 impl Service<Request> for Requests {
     type Response = Reply;
     type Error = Infallible;
-    /// A cache hit is a ready future, so only responses that do not come from the cache allocate a boxed future.
+    /// A small response from the cache is a ready future, so only other responses allocate a boxed future.
     type Future = Either<Ready<Answer>, Map<api::Answering, fn(Reply) -> Answer>>;
 
     fn call(&self, request: Request) -> Self::Future {
@@ -64,7 +65,11 @@ impl Service<Request> for Requests {
         let answering: api::Answering = if front.layout.log_requests {
             Box::pin(api::answer_and_log(front, request))
         } else if let Some(reply) = api::cached_reply(&front, &request) {
-            return Either::Left(ready(Ok(reply)));
+            if !compression::is_large(&reply) {
+                return Either::Left(ready(Ok(reply)));
+            }
+            let coding = Coding::of(&request);
+            Box::pin(async move { compression::apply(&front, coding, reply).await })
         } else {
             api::answer(front, request)
         };

@@ -101,7 +101,7 @@ impl Backend for Front {
                 LocalEndpoint::Watch => watch::stream(&self, call).await,
                 LocalEndpoint::Journal => journal::stream(self, call).await,
                 LocalEndpoint::Cluster => cluster::answer(&self, &call),
-                LocalEndpoint::OpenApi => Ok(openapi::document(call.if_none_match().as_deref())),
+                LocalEndpoint::OpenApi => Ok(openapi::document(&call)),
                 LocalEndpoint::Preview => import::preview(&self, call).await,
                 LocalEndpoint::Export => export::download(self, &call).await,
                 LocalEndpoint::ReportFile(report) => super::report_file::download(self, &call, report).await,

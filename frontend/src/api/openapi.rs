@@ -4,11 +4,11 @@
 
 use std::sync::LazyLock;
 
-use hyper::header::HeaderValue;
+use http_api::backend::request::Call;
 use utoipa::OpenApi;
 
 use super::{cluster, health};
-use crate::{page, reply::Reply};
+use crate::{page::BuiltIn, reply::Reply};
 
 #[derive(OpenApi)]
 #[openapi(components(schemas(cluster::Live, health::Alive, health::Ready, health::NotReady)))]
@@ -19,11 +19,11 @@ static DOCUMENT: LazyLock<String> = LazyLock::new(|| {
     http_api::openapi::finish(&mut document);
     document.to_pretty_json().expect("the document has only text keys") + "\n"
 });
-static ETAG: LazyLock<HeaderValue> = LazyLock::new(|| page::etag_of(&DOCUMENT));
+static CONTENT: LazyLock<BuiltIn> = LazyLock::new(|| BuiltIn::new(DOCUMENT.as_str(), "application/json"));
 
-/// The response for `/openapi.json`, or 304 if `known`, the client's `If-None-Match`, lists the current entity tag.
-pub(super) fn document(known: Option<&str>) -> Reply {
-    page::built_in(&DOCUMENT, HeaderValue::from_static("application/json"), &ETAG, known)
+/// The response for `/openapi.json`.
+pub(super) fn document(call: &Call) -> Reply {
+    CONTENT.reply(call)
 }
 
 #[cfg(test)]

@@ -11,7 +11,10 @@ use http_api::{compat, items, off_sale::OffSale, selling};
 use hyper::{StatusCode, header::HeaderValue};
 use server_kit::bulk::SHORT_PAGE;
 
-use crate::cache::entries::{CacheKey, Owners};
+use crate::{
+    cache::entries::{CacheKey, Owners},
+    compression::{self, Memo},
+};
 
 /// Lists of more items than this are streamed and not cached.
 pub const MAX_CACHED_ITEMS: usize = 10_000;
@@ -31,6 +34,8 @@ pub struct CachedResponse {
     pub owners: Owners,
     /// Set if the response is about an item that is not on sale, of which customers see only a part.
     pub off_sale: Option<OffSale>,
+    /// Set if the body is large enough to be compressed.
+    pub(crate) memo: Option<Arc<Memo>>,
 }
 
 /// What the cache stores for a key.
@@ -53,18 +58,23 @@ impl CachedResponse {
     /// Clients start to watch from the revision in the body, and the revision at which the page was read may be too old
     /// for a watch.
     pub(super) fn page_at(self: Arc<Self>, revision: Revision) -> Arc<Self> {
-        // Search from the end: the page's own `revision` field comes after the `revision` fields of its items and
-        // attributes.
-        const FIELD: &[u8] = br#""revision":"#;
         let revision = HeaderValue::from(revision);
         if revision == self.revision {
             return self;
         }
-        let Some(at) = self.body.windows(FIELD.len()).rposition(|bytes| bytes == FIELD) else { return self };
-        let (before, rest) = self.body.split_at(at + FIELD.len());
+        let Some(at) = revision_at(&self.body) else { return self };
+        let (before, rest) = self.body.split_at(at);
         let body = [before, revision.as_bytes(), &rest[self.revision.len()..]].concat().into();
         Arc::new(Self { body, revision, ..Self::clone(&self) })
     }
+}
+
+/// Where the value of `revision` begins in a page or a stock response.
+fn revision_at(body: &[u8]) -> Option<usize> {
+    const FIELD: &[u8] = br#""revision":"#;
+    // Search from the end: the page's own `revision` field comes after the `revision` fields of its items and
+    // attributes.
+    body.windows(FIELD.len()).rposition(|bytes| bytes == FIELD).map(|at| at + FIELD.len())
 }
 
 impl CachedValue {
@@ -73,7 +83,9 @@ impl CachedValue {
         /// The approximate size of an entry without its body: its headers, and its share of the cache's hash maps.
         const OVERHEAD: usize = 512;
         match self {
-            Self::Response(response) => response.body.len() + OVERHEAD,
+            Self::Response(response) => {
+                response.body.len() + response.memo.as_deref().map_or(0, Memo::weight) + OVERHEAD
+            }
             Self::TooLong => OVERHEAD,
         }
     }
@@ -127,7 +139,13 @@ impl CachedValue {
         let revision = HeaderValue::from(revision);
         let owners = owners_of(key, data);
         let off_sale = OffSale::of(data);
-        Some(Self::Response(Arc::new(CachedResponse { status, body, revision, served_by, etag, owners, off_sale })))
+        // A route may replace the body of an item that is not on sale, so that body must not come from a memo.
+        let memo = (body.len() >= compression::MIN_BYTES && etag.is_none() && off_sale.is_none()).then(|| {
+            let changing = key.is_page_or_stock().then(|| revision_at(&body)).flatten();
+            Memo::new(changing.unwrap_or(body.len()))
+        });
+        let response = CachedResponse { status, body, revision, served_by, etag, owners, off_sale, memo };
+        Some(Self::Response(Arc::new(response)))
     }
 }
 

@@ -43,6 +43,24 @@ async fn the_page_has_a_security_policy_and_is_not_sent_again() {
 }
 
 #[tokio::test]
+async fn only_the_files_of_this_build_are_kept_for_good() {
+    let frontend = TestFrontend::open().await;
+    let index = frontend.get("/").await.body;
+    let folder = index.split('"').find_map(|address| address.strip_suffix("app.js")).unwrap();
+    for (path, status, control) in [
+        (format!("{folder}app.js"), 200, "max-age=31536000, immutable"),
+        (format!("{folder}admin/main.js"), 200, "max-age=31536000, immutable"),
+        (format!("{folder}index.html"), 404, "no-store"),
+        (format!("{folder}nothing.js"), 404, "no-store"),
+        ("/page/0123456789abcdef/app.js".to_owned(), 404, "no-store"),
+        ("/page/errors.js".to_owned(), 200, "no-cache"),
+    ] {
+        let file = frontend.get(&path).await;
+        assert_eq!((file.status, file.header("cache-control")), (status, control), "{path}");
+    }
+}
+
+#[tokio::test]
 async fn the_cluster_is_streamed_to_clients_that_accept_events() {
     let frontend = TestFrontend::open().await;
     let plain = frontend.get("/v1/cluster").await;

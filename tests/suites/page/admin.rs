@@ -11,6 +11,7 @@ mod counting;
 mod import;
 mod items;
 mod large;
+mod loading;
 mod looks;
 mod navigation;
 mod orders;

@@ -332,6 +332,17 @@ impl Browser {
         std::fs::write(folder.join(name), bytes).expect("a picture can be written");
     }
 
+    /// How many responses this page has received from the network for paths that begin with `prefix`, and their bytes.
+    pub async fn transferred(&self, prefix: &str) -> (u64, u64) {
+        let script = format!(
+            "const sizes = performance.getEntries()
+               .filter((entry) => entry.transferSize && entry.name.startsWith(location.origin + {prefix:?}))
+               .map((entry) => entry.transferSize);
+             return [sizes.length, sizes.reduce((sum, size) => sum + size, 0)]"
+        );
+        serde_json::from_value(self.script(&script).await).expect("two numbers")
+    }
+
     /// New warnings and errors in the console.
     pub async fn complaints(&self) -> Vec<String> {
         let log =

@@ -23,12 +23,6 @@ import { Station } from "./station.js";
 
 const UNMATCHED_INTERVAL_MS = 30_000;
 
-/**
- * Whether the user is a packer: the shop records shipments, and the token may change stock but not edit items.
- * @type {() => boolean}
- */
-export const isPacker = () => hasShipments() && may("read") && may("stock") && !may("edit");
-
 /** @type {(scope: import("./queue.js").Scope) => import("../ui/widgets.js").Column<Order>[]} */
 function columnsOf(scope) {
   const due = (/** @type {Order} */ order) => contents({ lines: dueAt(order, scope.location).map((units) => ({ ...lineOf(order, units.item_number), ...units })) });

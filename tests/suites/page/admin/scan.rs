@@ -74,7 +74,7 @@ impl Admin {
     /// Lists one unit each of this many items from number 101, as if each had been scanned, which would take minutes.
     async fn fill_draft(&self, mode: &str, items: usize) {
         let script = format!(
-            "return Promise.all([import('/page/admin/scan/draft.js'), import('/page/admin/scan/lookup.js')]).then(async ([draft, lookup]) => {{
+            "return Promise.all(['draft', 'lookup'].map((name) => import(new URL(`admin/scan/${{name}}.js`, document.querySelector('script[type=module]').src)))).then(async ([draft, lookup]) => {{
                const {{items, revision}} = await lookup.findByNumbers(Array.from({{length: {items}}}, (_, index) => 101 + index));
                draft.update((next) => items.forEach((item) => {{
                  next.entries.push({{id: String(item.item_number), mode: '{mode}', at: 'main', code: ''}});
