@@ -1,5 +1,4 @@
-//! How titles and searches are split into words, and how long a search may be. `frontend/page/shop/catalogue.js`
-//! implements the same rules for pages.
+//! How titles and searches are split into words, and how long a search may be.
 
 use std::borrow::Cow;
 

@@ -84,8 +84,17 @@ export class Book {
     this.#drawNow();
     setText(this.source, "");
     if (!this.dialog.open) this.dialog.showModal();
-    this.#ask("");
+    this.#ask("").then(() => this.#readVariants(number));
     this.#readStock();
+  }
+
+  /** The list may have only some of the product's variants, or none. If the read fails, the known ones are offered. */
+  async #readVariants(number) {
+    const product = this.catalogue.items.get(number)?.product;
+    for (let after = ""; product && after !== null && number === this.#number; ) {
+      const query = new URLSearchParams({ product, limit: "1000", ...(after && { after }) });
+      after = await this.catalogue.list(String(query)).then(({ next }) => next, () => null);
+    }
   }
 
   /** Reads the stock while the dialog is open. An old one is not shown. */

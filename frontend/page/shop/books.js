@@ -3,7 +3,6 @@
 import { FRESH_MS } from "./catalogue.js";
 import { byId, count, eachFrame, h, isolated, many, setAttr, setText } from "../shared/dom.js";
 import { pictureFrame, pictureOf, showPicture } from "../shared/pictures.js";
-import { Search } from "./search.js";
 import { goods, isExampleBook, lowStock, money } from "../shared/settings.js";
 import { countdown } from "./store-clock.js";
 import { Topics } from "./topics.js";
@@ -11,6 +10,8 @@ import { available, byProduct, fullTitle, productTitle, variantName } from "../s
 
 /** Rows above and below the screen. */
 const SPARE = 6;
+/** The next page is read when fewer rows than this are left below the screen. */
+const READ_AHEAD = 20;
 /** What a row says of an item that cannot be added, and in which colour. */
 const UNAVAILABLE = {
   scheduled: ["Not open yet", "soon"],
@@ -37,8 +38,6 @@ export class Books {
   #products = new Map();
   /** Product → the variant that its row shows. It stays when it sells out, so that a click never adds another one. */
   #chosen = new Map();
-  /** The numbers of the listed items. */
-  #listed = new Set();
   #draw = eachFrame(() => this.#drawNow());
   #select = eachFrame(() => this.#selectNow());
   #drawTopics = eachFrame(() => this.topics.draw());
@@ -48,14 +47,12 @@ export class Books {
     this.basket = basket;
     this.list = byId("books");
     this.search = byId("search");
-    this.finder = new Search(catalogue, this.#select);
     this.inStock = byId("in-stock");
-    this.inStock.addEventListener("change", this.#select);
+    this.inStock.addEventListener("change", () => this.#filterChanged());
     this.sort = byId("sort");
     this.sort.addEventListener("change", () => {
       this.#chosen.clear();
-      if (catalogue.isPartial) return this.#filterChanged();
-      this.#select();
+      this.#filterChanged();
     });
     this.topics = new Topics(catalogue, () => this.#filterChanged());
     this.search.addEventListener("input", () => this.#filterChanged());
@@ -63,14 +60,13 @@ export class Books {
     addEventListener("scroll", this.#draw, { passive: true });
     addEventListener("resize", this.#draw);
     this.list.addEventListener("keydown", (event) => this.#key(event));
-    catalogue.listen(({ structure, numbers, position }) => {
+    catalogue.listen(({ structure, numbers, position, listed }) => {
+      if (numbers?.some((number) => this.#isBack(number))) catalogue.outdate();
       if (position) this.#showSource();
-      else if (structure) {
+      else if (structure || listed) {
         this.#drawTopics();
         this.#select();
-        this.finder.repeat();
-      } else if (numbers?.some((number) => this.#isBack(number))) this.#select();
-      else if (numbers) this.#draw();
+      } else if (numbers) this.#draw();
     });
     basket.listen(this.#draw);
   }
@@ -87,15 +83,21 @@ export class Books {
 
   #filterChanged() {
     scrollTo({ top: 0 });
-    this.finder.start(this.search.value.trim(), this.topics.chosen, this.sort.value);
+    this.catalogue.trim();
+    this.#applyFilter();
     setText(this.sort.options[0], this.search.value.trim() ? "Best match" : "Default order");
     this.#select();
+  }
+
+  #applyFilter() {
+    this.catalogue.listing.choose({ text: this.search.value.trim(), topic: this.topics.chosen, sort: this.sort.value, inStock: this.inStock.checked });
   }
 
   /** Whether a hidden item has units again. One that sells out keeps its row for now, so that a click never hits another. */
   #isBack(number) {
     const item = this.catalogue.items.get(number);
-    return this.inStock.checked && item && !this.#listed.has(number) && available(item) > 0;
+    const wasSoldOut = item?.changed?.stock > 0 && item.changed.stock === item.quantity;
+    return this.inStock.checked && wasSoldOut && !this.catalogue.listing.numbers.has(number);
   }
 
   /** The variant that the row of a product shows. */
@@ -119,28 +121,34 @@ export class Books {
   }
 
   #selectNow() {
-    const { catalogue, finder } = this;
-    const matching = catalogue.select(this.search.value, this.topics.chosen, finder.found).map((number) => catalogue.items.get(number));
-    const items = this.inStock.checked ? matching.filter(available) : matching;
-    this.#listed = new Set(items.map((item) => item.item_number));
+    const { catalogue } = this;
+    // The chosen topic may have lost its last book.
+    this.#applyFilter();
+    const items = [...catalogue.listing.numbers].flatMap((number) => catalogue.items.get(number) ?? []);
     setAttr(this.list, "data-pictures", items.some(pictureOf));
-    this.#arrange(items);
-    const what = this.search.value.trim() ? "match" : "";
-    const found = items.length;
-    let text = what ? `${goods(found)} ${found === 1 ? "matches" : "match"}` : goods(found);
-    if (this.#found.length < found) text += ` in ${many(this.#found.length, "product")}`;
-    if (finder.isCut) text = `At least ${text}`;
-    if (finder.isPending && found === 0) text = "Searching…";
-    if (finder.error) text += `. There may be more: ${finder.error}.`;
-    if (catalogue.items.size === 0) text = "Nothing is on sale at the moment.";
-    if (!catalogue.isLoaded) text = found > 0 ? `${goods(found)} so far, loading` : "Loading the catalogue";
-    setText(byId("found"), text);
+    setAttr(this.list, "aria-busy", catalogue.listing.isPending && "true");
+    // The rows of the last filter stay as they are until those of the new one have arrived.
+    if (!catalogue.listing.isPending) this.#arrange(items);
+    setText(byId("found"), this.#describe(items.length));
     this.#showSource();
     byId("examples").hidden = catalogue.items.size === 0 || ![...catalogue.items.values()].every(isExampleBook);
-    const notice = byId("list-notice");
-    notice.hidden = !catalogue.isPartial;
-    setText(notice, catalogue.isPartial ? `This catalogue is large: ${goods(catalogue.items.size)} are here. Searches find the others on the servers.` : "");
     this.#drawNow();
+  }
+
+  /** Says how many items the filter selects, of which `shown` are in the list. */
+  #describe(shown) {
+    const { listing, isLoaded, topics, total } = this.catalogue;
+    const { text, topic, inStock } = listing.filter;
+    if (!isLoaded) return "Loading the catalogue";
+    if (total === 0 && shown === 0) return "Nothing is on sale at the moment.";
+    if (listing.isPending) return "Searching…";
+    if (listing.error && shown === 0) return `The list cannot be shown: ${listing.error}.`;
+    const counted = text || inStock ? listing.total : topic ? topics.get(topic) : total;
+    const found = listing.next ? (counted ?? shown) : shown;
+    let words = text ? `${goods(found)} ${found === 1 ? "matches" : "match"}` : goods(found);
+    if (!listing.next && this.#found.length < found) words += ` in ${many(this.#found.length, "product")}`;
+    if (listing.next && !counted) words = `At least ${words}`;
+    return listing.error ? `${words}. There may be more: ${listing.error}.` : words;
   }
 
   #drawNow() {
@@ -153,6 +161,7 @@ export class Books {
     list.style.height = `${total * height}px`;
     const first = Math.max(0, Math.floor(-box.top / height) - SPARE);
     const last = Math.min(total, Math.ceil((innerHeight - box.top) / height) + SPARE);
+    if (last + READ_AHEAD >= total) this.catalogue.listing.more();
     const wanted = new Set(this.#found.slice(first, last));
     for (const [key, row] of this.#rows) {
       // A row with the focus stays, even if it is scrolled away.
@@ -176,7 +185,7 @@ export class Books {
       if (row.element.nextSibling !== before || !row.element.isConnected) list.insertBefore(row.element, before);
       before = row.element;
       row.element.style.transform = `translateY(${index * height}px)`;
-      setAttr(row.element, "aria-setsize", total);
+      setAttr(row.element, "aria-setsize", this.catalogue.listing.next ? -1 : total);
       setAttr(row.element, "aria-posinset", index + 1);
       this.#fill(row, item, variants);
     }
@@ -269,7 +278,7 @@ export class Books {
     }, left);
   }
 
-  /** Arrows, Page Up and Down, Home and End move between all rows, including those that do not exist yet. */
+  /** Arrows, Page Up and Down, Home and End move between the rows that were read, including those that are not drawn. */
   #key(event) {
     const row = event.target.closest?.(".row");
     if (!row || event.target.matches("select") || event.altKey || event.ctrlKey || event.metaKey) return;

@@ -1,33 +1,20 @@
-//! The books that this page has loaded, kept up to date by the stream of changes.
+//! The books that this page has read, kept up to date by the stream of changes, and how many the shop has.
 
 import { ask, read } from "../shared/api.js";
+import { topicName } from "../shared/dom.js";
+import { Listing, PAGE } from "./listing.js";
 import { Refresher } from "./refresher.js";
 import { detectExamples, loadSettings, onSettings, refreshSettings } from "../shared/settings.js";
 import { follow } from "../shared/stream.js";
 import { fullTitle } from "../shared/variants.js";
 
-const PAGE = 1000;
-/** The page loads this many books. Searches and topics ask the servers for the others. */
-const MOST_HELD = 20_000;
-/** When the page has this many books, it drops those that came from searches. */
-const MOST_KEPT = 50_000;
+/** When the page has this many books, it drops those that are no longer listed. */
+const MOST_KEPT = 5000;
+/** The shortest time between two reads of the list and the counts that changes of items cause. */
+const RECOUNT_MS = 1000;
 const RETRY_MS = 1000;
 /** How long a change is highlighted. */
 export const FRESH_MS = 2500;
-
-/** Combining diacritical marks, and variation selectors. */
-const ACCENTS = /[\u0300-\u036f\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20ff\ufe00-\ufe0f\ufe20-\ufe2f]/g;
-
-/** Splits a text into words without accents and case, as the servers do in common/model/src/words.rs. */
-function words(text) {
-  const plain = text.normalize("NFKD").replace(ACCENTS, "").toUpperCase().toLowerCase().replaceAll("ς", "σ");
-  return plain.normalize("NFC").split(/[^\p{Alphabetic}\p{N}\p{M}]+/u).filter(Boolean);
-}
-
-/** Whether each word of `query` is the beginning of a word in the title. */
-export function matches(item, query) {
-  return query.every((part) => item.words.some((word) => word.startsWith(part)));
-}
 
 /** How stock and cost have changed, for the highlight. */
 const difference = (before, now) => ({ at: performance.now(), stock: now.quantity - before.quantity, cost: now.cost - before.cost });
@@ -35,12 +22,15 @@ const difference = (before, now) => ({ at: performance.now(), stock: now.quantit
 export class Catalogue {
   /** Number → item on sale. `readAt` is its revision when it was last read whole; its stock may be newer. */
   items = new Map();
-  /** Topic → number of books. */
+  /** Topic → number of books, for the largest topics and those that `findTopics` has found. */
   topics = new Map();
+  /** The number of books on sale. */
+  total = 0;
+  /** Whether the shop has more topics than the server counts in one response. */
+  hasMoreTopics = false;
+  listing = new Listing(this, () => this.#notify({ listed: true }));
   /** All changes up to this revision are known. */
   position = 0;
-  /** Whether the servers have books that are not loaded. */
-  isPartial = false;
   isLoaded = false;
   /** Where the last page of the list came from. */
   source = "";
@@ -58,6 +48,15 @@ export class Catalogue {
   #run = 0;
   /** Number → a revision at which the item was not on sale. An older response must not bring it back. */
   #offSale = new Map();
+  /** The server's last counts, which include the fees. */
+  #counts = { total: 0, topics: [] };
+  #foundTopics = [];
+  /** Number → topic of each fee that was seen. */
+  #fees = new Map();
+  /** For each read that is under way: number → the last event of an item that was not known. */
+  #unheeded = new Set();
+  #isOutdated = false;
+  #recounting = null;
   #refresher = new Refresher((items, missing, revision) => {
     this.put(items);
     missing.forEach((number) => this.#hide(number, revision));
@@ -68,42 +67,34 @@ export class Catalogue {
   }
 
   /**
-   * Calls `listener({structure, numbers})`. `structure`: whether books were added, removed or renamed. `numbers`: the
-   * changed books.
+   * Calls `listener({structure, numbers, listed})`. `structure`: whether books were added, removed or renamed.
+   * `numbers`: the changed books. `listed`: whether the listing has changed.
    */
   listen(listener) {
     this.#listeners.add(listener);
   }
 
-  /** Loads all books and follows their changes, or only continues to follow. `onState` gets the state of the stream. */
+  /** Loads the first books and follows their changes, or only continues to follow. `onState` gets the state of the stream. */
   async open(onState) {
     this.#stop?.();
     const run = (this.#run += 1);
-    if (this.isLoaded) this.#follow(onState);
-    else await this.#load(run, onState);
+    if (!this.isLoaded) return this.#load(run, onState);
+    this.#follow(onState);
+    if (this.#isOutdated || this.listing.isPending || this.listing.error) this.outdate();
   }
 
   async #load(run, onState) {
-    const first = await this.#page(`limit=${PAGE}`);
-    // After the page, so that any later change of the settings moves the stream's position.
+    const { data: counts } = await read("/v1/items:summary");
+    // After the counts, so that any later change of the settings moves the stream's position.
     await loadSettings();
     if (run !== this.#run) return;
-    // After changes were missed, an item that is no longer listed was withdrawn or taken off sale.
-    const before = new Set(this.items.keys());
-    this.position = first.revision;
+    this.position = counts.revision;
+    this.#setCounts(counts);
     this.#follow(onState);
-    for (let page = first; ; page = await this.#page(`limit=${PAGE}&after=${page.next}`)) {
-      if (run !== this.#run) return;
-      this.put(page.items);
-      page.items.forEach((item) => before.delete(item.item_number));
-      if (!page.next) break;
-      if (this.items.size >= MOST_HELD) {
-        this.isPartial = true;
-        break;
-      }
-    }
-    // Those beyond the loaded part may have changed unseen.
-    before.forEach((number) => (this.isPartial ? this.#forget(number) : this.#hide(number, first.revision)));
+    // After changes were missed, any item that the page knows may have changed.
+    for (const item_number of [...this.items.keys(), ...this.#offSale.keys()]) this.#refresher.add({ item_number, revision: this.position }, true);
+    await this.listing.read(true);
+    if (run !== this.#run) return;
     this.#absent.clear();
     this.isLoaded = true;
     this.#notify({ structure: true });
@@ -123,26 +114,76 @@ export class Catalogue {
     this.#run += 1;
     this.#stop?.();
     this.#stop = null;
+    this.listing.stop();
   }
 
-  /** Takes books that a search on the servers has found. */
-  keep(items) {
-    this.#trim();
-    this.put(items, true);
-  }
-
-  #trim() {
-    if (this.items.size < MOST_KEPT) return;
-    // The map keeps its order, so the books that were loaded at the start come first.
-    for (const number of [...this.items.keys()].slice(MOST_HELD)) {
-      if (!this.#needed.has(number)) this.#forget(number);
+  /** Reads a page of `/v1/items`, and keeps its books current from then on. */
+  async list(query, signal) {
+    const events = new Map();
+    this.#unheeded.add(events);
+    try {
+      const { data, source } = await read(`/v1/items?${query}`, { signal, minRevision: this.position });
+      // A product's variants are no page of the list.
+      if (!query.includes("product=")) this.source = source;
+      this.put(data.items, true);
+      // The stream may have overtaken the response.
+      this.#change(data.items.flatMap((item) => events.get(item.item_number) ?? []));
+      return data;
+    } finally {
+      this.#unheeded.delete(events);
     }
   }
 
-  #forget(number) {
-    const known = this.items.get(number);
-    if (known) this.#count(known.topic, -1);
-    this.items.delete(number);
+  /** The server's counts of the items that the parameters `filters` select. */
+  async summary(filters, signal) {
+    return (await read(`/v1/items:summary?${new URLSearchParams(filters)}`, { signal, minRevision: this.position })).data;
+  }
+
+  /** Adds the topics that match `text`, which may be too small to be among those that the server has counted. */
+  async findTopics(text, signal) {
+    const { topics } = await this.summary({ q: text, match: "fuzzy" }, signal);
+    // The search also finds titles, whose topics it counts only in part.
+    const found = topics.filter(({ topic }) => topicName(topic).toLowerCase().includes(text));
+    this.#foundTopics = [...this.#foundTopics.filter(({ topic }) => topic === this.listing.filter.topic), ...found];
+    this.#setCounts(this.#counts);
+  }
+
+  #setCounts(counts) {
+    this.#counts = counts;
+    this.topics = new Map([...this.#foundTopics, ...counts.topics].map(({ topic, total }) => [topic, total]));
+    for (const topic of this.#fees.values()) {
+      if (this.topics.get(topic) > 1) this.topics.set(topic, this.topics.get(topic) - 1);
+      else this.topics.delete(topic);
+    }
+    this.total = Math.max(0, counts.total - this.#fees.size);
+    this.hasMoreTopics = counts.topics.reduce((sum, { total }) => sum + total, 0) < counts.total;
+    detectExamples(this.topics, this.total);
+    this.#notify({ structure: true });
+  }
+
+  /** Reads the list and the counts again soon, because an item has changed in a way that may affect them. */
+  outdate() {
+    this.#isOutdated = true;
+    this.#recounting ??= this.#recount().catch(reportError).finally(() => (this.#recounting = null));
+  }
+
+  async #recount() {
+    // Yield once, so that all changes of one response cause one read.
+    await Promise.resolve();
+    while (this.#isOutdated && this.#stop) {
+      this.#isOutdated = false;
+      this.listing.refresh();
+      await this.summary({}).then((counts) => this.#setCounts(counts), () => (this.#isOutdated = true));
+      await new Promise((resolve) => setTimeout(resolve, RECOUNT_MS));
+    }
+  }
+
+  /** Drops the books that are neither listed nor needed, if there are many. */
+  trim() {
+    if (this.items.size < MOST_KEPT) return;
+    for (const number of this.items.keys()) {
+      if (!this.#needed.has(number) && !this.listing.numbers.has(number)) this.items.delete(number);
+    }
   }
 
   /** Loads those of these books that are missing, and keeps them current. */
@@ -165,7 +206,7 @@ export class Catalogue {
     this.#fetching.add(number);
     while (this.#needed.has(number)) {
       const answer = await ask(`/v1/items/${number}?read=linearizable`).catch(() => null);
-      if (answer?.status === 200) this.put([answer.data]);
+      if (answer?.status === 200) this.put([answer.data], true);
       if (answer?.status === 404) this.#absent.add(number);
       if (answer?.status === 200 || answer?.status === 404) break;
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
@@ -174,10 +215,7 @@ export class Catalogue {
     this.#notify({ structure: true });
   }
 
-  /**
-   * Takes items that are newer than the known ones. If the catalogue is only partly loaded, new items are taken only
-   * if `isAsked` or needed.
-   */
+  /** Takes items that are newer than the known ones. `isAsked`: they were not read because of a change. */
   put(items, isAsked = false) {
     let structure = false;
     const numbers = [];
@@ -187,10 +225,10 @@ export class Catalogue {
       if (this.#withdrawn.has(number) || (known?.readAt ?? this.#offSale.get(number)) >= item.revision) continue;
       // A fee, such as postage, is added by a checkout and is no product to choose.
       if (item.on_sale === false || item.fee) {
-        this.#hide(number, item.revision);
+        this.#hide(number, item.revision, item.on_sale === false ? undefined : item.topic, isAsked);
         continue;
       }
-      if (!known && !isAsked && !this.#isWanted(number)) continue;
+      this.#setFee(number, undefined);
       this.#offSale.delete(number);
       item.readAt = item.revision;
       if (known?.revision >= item.revision) {
@@ -201,33 +239,12 @@ export class Catalogue {
       }
       if (!known || fullTitle(known) !== fullTitle(item) || known.topic !== item.topic || known.product !== item.product) {
         structure = true;
-        if (known) this.#count(known.topic, -1);
-        this.#count(item.topic, 1);
-        item.words = words(fullTitle(item));
-      } else {
-        item.words = known.words;
+        if (known || !isAsked) this.outdate();
       }
       this.items.set(number, item);
       numbers.push(number);
     }
     if (numbers.length > 0) this.#notify({ structure, numbers });
-  }
-
-  /** The numbers of the books among `others`, in that order, and then of those that match `text`; in `topic` or in all. */
-  select(text, topic, others) {
-    const query = words(text);
-    const isInTopic = (item) => item && (!topic || item.topic === topic);
-    const found = [];
-    for (const [number, item] of this.items) {
-      if (isInTopic(item) && !others.has(number) && matches(item, query)) found.push(number);
-    }
-    return [...others].filter((number) => isInTopic(this.items.get(number))).concat(found.sort((a, b) => a - b));
-  }
-
-  async #page(query) {
-    const { data, source } = await read(`/v1/items?${query}`);
-    this.source = source;
-    return data;
   }
 
   #receive(event, data) {
@@ -247,7 +264,8 @@ export class Catalogue {
     for (const event of events) {
       const { item_number: number, quantity, revision } = event;
       const known = this.items.get(number);
-      if (known ? known.readAt >= revision : !this.#isWanted(number)) continue;
+      if (!known) this.#unheeded.forEach((unheeded) => unheeded.set(number, event));
+      if (known ? known.readAt >= revision : !this.#isWanted(event)) continue;
       const isStock = known && known.quantity !== quantity && ["title", "topic", "cost"].every((name) => known[name] === event[name]);
       this.#refresher.add(event, !isStock, Boolean(known?.opens_at) || (known?.quantity === 0 && known.tracked !== false));
       if (!isStock) continue;
@@ -257,18 +275,30 @@ export class Catalogue {
     if (numbers.length > 0) this.#notify({ numbers });
   }
 
-  /** Whether to load an item that nobody has searched for. */
-  #isWanted(number) {
-    return !this.isPartial || this.#needed.has(number) || this.#offSale.has(number);
+  /** Whether to read an unknown item that has changed. In a large shop that is nearly always a sale, and is ignored. */
+  #isWanted(event) {
+    const number = event.item_number;
+    return this.total <= PAGE || this.#needed.has(number) || this.#offSale.has(number) || this.listing.mayGain(event);
   }
 
-  /** The item was not on sale at `revision`. Unlike a withdrawn one, it may come back. */
-  #hide(number, revision) {
+  /** The item was not on sale at `revision`, or was a fee in `feeTopic`. Unlike a withdrawn one, it may come back. */
+  #hide(number, revision, feeTopic, isAsked) {
     const known = this.items.get(number);
     if (known?.readAt > revision) return;
     this.#offSale.set(number, Math.max(revision, this.#offSale.get(number) ?? 0));
-    this.#forget(number);
+    this.items.delete(number);
+    const hasFeeChanged = this.#setFee(number, feeTopic);
+    if (known || (hasFeeChanged && !isAsked)) this.outdate();
     if (known) this.#notify({ structure: true, numbers: [number] });
+  }
+
+  /** Notes that an item is a fee in `topic`, or is no fee. Returns whether that is news. */
+  #setFee(number, topic) {
+    if (this.#fees.get(number) === topic) return false;
+    if (topic === undefined) this.#fees.delete(number);
+    else this.#fees.set(number, topic);
+    this.#setCounts(this.#counts);
+    return true;
   }
 
   /** Changes were missed, so everything must be loaded again. */
@@ -281,21 +311,13 @@ export class Catalogue {
   /** Numbers are never used again. So a withdrawn book stays withdrawn, even if a page that was read earlier still has it. */
   #withdraw(number) {
     this.#withdrawn.add(number);
-    const known = this.items.get(number);
-    if (!known) return;
-    this.items.delete(number);
-    this.#count(known.topic, -1);
+    if (this.#setFee(number, undefined)) this.outdate();
+    if (!this.items.delete(number)) return;
+    this.outdate();
     this.#notify({ structure: true, numbers: [number] });
   }
 
-  #count(topic, by) {
-    const now = (this.topics.get(topic) ?? 0) + by;
-    if (now > 0) this.topics.set(topic, now);
-    else this.topics.delete(topic);
-  }
-
   #notify(what) {
-    if (what.structure && (this.isLoaded || this.items.size > 0)) detectExamples(this.topics, this.items.size);
     this.#listeners.forEach((listener) => listener(what));
   }
 }

@@ -7,6 +7,7 @@ const MOST_SHOWN = 10;
 const LARGEST = 6;
 /** The most results of a search. */
 const MOST_FOUND = 60;
+const TYPING_PAUSE_MS = 200;
 
 const byName = ([a], [b]) => (a < b ? -1 : a > b ? 1 : 0);
 const bySize = (a, b) => b[1] - a[1] || byName(a, b);
@@ -29,6 +30,8 @@ function shortNames(topics) {
 export class Topics {
   #names = new Map();
   #chosen = "";
+  #timer = 0;
+  #asking = new AbortController();
   #byShortName = ([a], [b]) => byName([this.nameOf(a)], [this.nameOf(b)]);
 
   /** `onChoose()` is called when another topic is chosen. */
@@ -37,7 +40,7 @@ export class Topics {
     this.onChoose = onChoose;
     this.place = byId("topics");
     this.more = h("button", { type: "button", class: "more", "aria-expanded": "false", "aria-controls": "all-topics", onclick: () => this.#open(this.panel.hidden) });
-    this.search = h("input", { type: "search", "aria-label": "Search the categories", placeholder: "Search the categories", autocomplete: "off", spellcheck: "false", oninput: () => this.#find() });
+    this.search = h("input", { type: "search", "aria-label": "Search the categories", placeholder: "Search the categories", autocomplete: "off", spellcheck: "false", oninput: () => this.#typed() });
     this.found = h("p", { class: "source", role: "status" });
     this.list = h("div", { class: "topics", role: "group", "aria-label": "Categories found" });
     this.panel = byId("all-topics");
@@ -60,7 +63,7 @@ export class Topics {
   }
 
   draw() {
-    const { topics, items } = this.catalogue;
+    const { topics, total, hasMoreTopics } = this.catalogue;
     this.#names = shortNames([...topics.keys()]);
     const isFolded = topics.size > MOST_SHOWN;
     let shown = [...topics];
@@ -71,9 +74,9 @@ export class Topics {
     } else {
       shown.sort(this.#byShortName);
     }
-    fill(this.place, [["", items.size], ...shown], this, (topic) => this.#choose(topic));
+    fill(this.place, [["", total], ...shown], this, (topic) => this.#choose(topic));
     if (isFolded) {
-      setText(this.more, `${count(topics.size)} categories`);
+      setText(this.more, hasMoreTopics ? "More categories" : `${count(topics.size)} categories`);
       if (!this.more.isConnected) this.place.firstElementChild.after(this.more);
     } else {
       this.more.remove();
@@ -98,6 +101,18 @@ export class Topics {
     this.search.value = "";
     this.#find();
     this.search.focus();
+  }
+
+  /** Shows the known topics that match at once. If the server has not counted all topics, it is asked too. */
+  #typed() {
+    this.#find();
+    clearTimeout(this.#timer);
+    this.#asking.abort();
+    const typed = this.search.value.trim().toLowerCase();
+    if (!typed || !this.catalogue.hasMoreTopics) return;
+    const { signal } = (this.#asking = new AbortController());
+    const fail = (error) => signal.aborted || setText(this.found, `There may be more: ${error.message}.`);
+    this.#timer = setTimeout(() => this.catalogue.findTopics(typed, signal).catch(fail), TYPING_PAUSE_MS);
   }
 
   #find() {

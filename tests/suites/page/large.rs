@@ -2,7 +2,8 @@
 
 use std::fmt::Write;
 
-use tests::{Options, TestCluster};
+use serde_json::json;
+use tests::{Client, Options, Request, TestCluster};
 
 use crate::{
     browser::browser,
@@ -25,53 +26,45 @@ async fn ten_thousand_books_stay_fast() {
     let cluster = TestCluster::start("page-large", Options::single().items_csv(books(10_000))).await;
     open(&browser, &cluster).await;
     browser.until_text("#found", "10,000 items").await;
-    // Time from a keystroke to the frame with its rows. It is short because only a few rows exist at a time.
-    let typed = "const search = document.querySelector('#search');
-        const took = [];
-        return (async () => {
-          for (const text of ['v', 'vo', 'gar', 'volume 99', 'clocks 77', '']) {
-            const begun = performance.now();
-            search.value = text;
-            search.dispatchEvent(new Event('input', {bubbles: true}));
-            await new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)));
-            took.push([performance.now() - begun, document.querySelectorAll('.row').length]);
-          }
-          return took;
-        })()";
-    let took: Vec<(f64, u64)> = serde_json::from_value(browser.script(typed).await).expect("times and rows");
-    let longest = took.iter().map(|(ms, _)| *ms).fold(0.0, f64::max);
-    println!("of 10,000 books: a keystroke is drawn after {longest:.0} ms at most");
-    assert!(took.iter().all(|(_, rows)| *rows < 60), "{took:?}");
+    assert_eq!(browser.text("#topics").await, "All 10,000History 3,333Nature 3,333Science 3,334");
+    let (requests, bytes) = browser.transferred("/").await;
+    assert!(requests <= 60 && bytes <= 200_000, "a visit takes {requests} requests and {bytes} bytes");
+    assert_eq!(browser.transferred("/v1/items?").await.0, 1);
+    assert!(browser.value("document.querySelectorAll('.row').length").await.as_u64().is_some_and(|rows| rows < 60));
 
-    browser.type_into("#search", "gardens 9999").await;
-    browser.until_text("#found", "0 items match").await;
+    browser.type_into("#search", "gardens").await;
+    browser.until_text("#found", "2,000 items match").await;
+    browser.type_into("#search", " 9999").await;
+    browser.until("document.querySelector('#found').textContent === '0 items match'").await;
     browser.type_into("#search", "\u{E009}a\u{E000}clocks 9999").await;
     browser.until_text("#found", "1 item matches").await;
     browser.until_text(".row", "Volume 9999 of Clocks").await;
     browser.type_into("#search", "\u{E009}a\u{E000}\u{E003}").await;
     browser.until_text("#found", "10,000 items").await;
 
-    // The keyboard reaches the last book, whose row did not exist before.
+    // The keyboard reaches the last book that was read, whose row did not exist before. That reads the next page.
     browser.script("document.querySelector('.row .title').focus()").await;
-    browser.press('\u{E010}').await;
-    browser.until("document.activeElement.closest('.row')?.dataset.number === '10000'").await;
+    for last in [100, 200] {
+        browser.press('\u{E010}').await;
+        browser.until(&format!("document.activeElement.closest('.row')?.dataset.number === '{last}'")).await;
+        browser.until_text(&format!(".row[data-number='{}']", last + 1), "Volume").await;
+    }
     browser.press('\u{E013}').await;
-    browser.until("document.activeElement.closest('.row')?.dataset.number === '9999'").await;
+    browser.until("document.activeElement.closest('.row')?.dataset.number === '199'").await;
     browser.press('\u{E011}').await;
     browser.until("document.activeElement.closest('.row')?.dataset.number === '1'").await;
     browser.is_content().await;
 }
 
-/// If the catalog is too large for the page, the page asks the servers for the rest and keeps it current.
+/// The page asks the servers for what it has not read, and keeps that current.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_page_searches_large_catalogs_at_the_servers() {
     let Some(browser) = browser("the_page_searches_large_catalogs_at_the_servers").await else { return };
     let cluster = TestCluster::start("page-huge", Options::single().items_csv(books(21_000))).await;
     open(&browser, &cluster).await;
-    browser.until_text("#list-notice", "20,000 items are here").await;
-    browser.until_text("#found", "20,000 items").await;
-    let dearest = tests::Request::patch(cluster.front() + "/v1/items/20500", r#"{"cost": 999}"#.to_owned());
-    tests::Client::new().send(dearest).await.expect(200);
+    browser.until_text("#found", "21,000 items").await;
+    let dearest = Request::patch(cluster.front() + "/v1/items/20500", r#"{"cost": 999}"#.to_owned());
+    Client::new().send(dearest).await.expect(200);
     browser.click("#sort [value='-cost']").await;
     browser.until_text(".row", "Volume 20500").await;
     browser.click("#sort [value='']").await;
@@ -83,7 +76,7 @@ async fn the_page_searches_large_catalogs_at_the_servers() {
     browser.until_text(".row[data-number='20999']", "Volume 20999").await;
     let row = ".row[data-number='20999'] .stock";
     browser.until_text(row, "40 in stock").await;
-    tests::Client::new().get(cluster.front() + "/buy/20999").await.expect(200);
+    Client::new().get(cluster.front() + "/buy/20999").await.expect(200);
     browser.until_text(row, "39 in stock").await;
     browser.is_content().await;
 
@@ -97,7 +90,6 @@ async fn the_page_searches_large_catalogs_at_the_servers() {
         )
         .await;
     open(&browser, &cluster).await;
-    browser.until_text("#list-notice", "20,000 items are here").await;
     add(&browser, &[1]).await;
     assert_eq!(browser.text(".sum b").await, "unknown");
     browser.click(BUY).await;
@@ -106,4 +98,50 @@ async fn the_page_searches_large_catalogs_at_the_servers() {
     assert_eq!(orders(&cluster).await.len(), 1, "only the order from before the reload");
     browser.click(BUY).await;
     browser.until_text("#bought", "Bought 2 items for 32").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn variants_fees_and_changes_beyond_the_first_page_are_shown() {
+    let Some(browser) = browser("variants_fees_and_changes_beyond_the_first_page_are_shown").await else { return };
+    let items = books(250).replace("\n2,Volume 2 of Gardens,History,3,3\n", "\n");
+    let cluster = TestCluster::start("page-beyond", Options::single().items_csv(items)).await;
+    let client = Client::new();
+    let batch = async |items| {
+        let body = json!({"existing": "update", "items": items}).to_string();
+        client.post(cluster.front() + "/v1/items:batch", body).await.expect(200);
+    };
+    let size = |number: u64, size: &str| json!({"item_number": number, "product": "shirt", "options": {"Size": size}});
+    let fee = json!({"item_number": 2, "title": "Parcel", "topic": "Postage", "cost": 5, "fee": true});
+    batch(json!([size(1, "S"), size(240, "XL"), fee])).await;
+    browser.go(&(cluster.front() + "/#shop/items/240")).await;
+    browser.until_text("#book-variant", "SXL").await;
+    browser.press('\u{E00C}').await;
+    browser.until_text(".row[data-number='1'] select", "SXL").await;
+    browser.until_text("#found", "249 items").await;
+    assert!(!browser.text("#topics").await.contains("Postage"));
+
+    // The response is held back until the stream has reported a sale of one of its items.
+    let hold_back = "const ask = window.fetch;
+        window.fetch = async (url, options) => {
+          const response = await ask(url, options);
+          if (url.includes('sort=-cost')) await new Promise((resolve) => { window.deliver = resolve; });
+          return response;
+        };";
+    browser.script(hold_back).await;
+    browser.click("#sort [value='-cost']").await;
+    browser.until("window.deliver").await;
+    for item in [179, 3] {
+        client.get(format!("{}/buy/{item}", cluster.front())).await.expect(200);
+    }
+    browser.until_text(".row[data-number='3']", "Only 3 left").await;
+    browser.script("const last = deliver; Object.defineProperty(window, 'deliver', {set: (go) => go()}); last()").await;
+    browser.until_text(".row[data-number='179']", "19 in stock").await;
+
+    // A list that was read to its end gains new items.
+    browser.click("#topics [data-topic='Nature']").await;
+    browser.until_text("#found", "83 items").await;
+    batch(json!([{"item_number": 300, "title": "Atlas", "topic": "Nature", "cost": 999, "quantity": 1}])).await;
+    browser.until_text(".row", "Atlas").await;
+    browser.until_text("#topics", "Nature 84").await;
+    browser.is_content().await;
 }

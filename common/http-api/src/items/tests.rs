@@ -72,7 +72,6 @@ fn search_limits_are_checked() {
     assert_eq!(ask(&many), Err((400, "q has more than 32 words: search for fewer".to_owned())));
 }
 
-/// `frontend/page/shop/catalogue.js` must split these texts in the same way; `tests/suites/page` checks some of them.
 #[test]
 fn words_are_runs_of_letters_and_digits_without_accents_or_case() {
     let all = |text| words(text).collect::<Vec<_>>();
