@@ -161,7 +161,12 @@ async fn finish(front: &Front, coding: Coding, mut reply: Reply) -> Reply {
         front.gate.refusals().count(code);
     }
     // The future is boxed, so that its size does not burden orders and small reads.
-    if compression::is_large(&reply) { Box::pin(compression::apply(front, coding, reply)).await } else { reply }
+    if compression::is_large(&reply) { Box::pin(compress(front, coding, reply)).await } else { reply }
+}
+
+/// Compresses `reply` if `coding` allows that and the response gains by it.
+pub async fn compress(front: &Front, coding: Coding, reply: Reply) -> Reply {
+    compression::apply(&front.upstream.bulk, front.deadline(), coding, reply).await
 }
 
 /// Answers a request, and logs its method, path, status and duration.
@@ -169,7 +174,7 @@ pub async fn answer_and_log(front: Arc<Front>, request: Request) -> Reply {
     let begun = Instant::now();
     let line = format!("{} {}", request.method(), http_api::redact::target(request.uri()));
     let reply = match cached_reply(&front, &request) {
-        Some(reply) => compression::apply(&front, Coding::of(&request), reply).await,
+        Some(reply) => compress(&front, Coding::of(&request), reply).await,
         None => answer(front, request).await,
     };
     tracing::info!(status = reply.status().as_u16(), ms = begun.elapsed().as_millis(), "{line}");

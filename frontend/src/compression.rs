@@ -10,22 +10,20 @@
 
 use std::{io::Write, mem, sync::Arc};
 
-use axum::body::{Body, HttpBody, to_bytes};
+use axum::{
+    body::{Body, HttpBody, to_bytes},
+    response::Response,
+};
 use bytes::Bytes;
 use flate2::{Compression, Crc, write::GzEncoder};
 use futures::{TryStreamExt, stream};
-use http_api::{
-    backend::Backend,
-    response::{JSON, Refused, Surface},
-};
+use http_api::response::{JSON, Refused, Surface};
 use hyper::{
     HeaderMap, Method, StatusCode,
     header::{ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE, ETAG, HeaderValue, VARY},
 };
 use server_kit::bulk::BulkPool;
 use tokio::{sync::OnceCell, time::Instant};
-
-use crate::{front::Front, reply::Reply};
 
 /// A smaller body saves too few packets to be worth the work.
 pub const MIN_BYTES: usize = 4096;
@@ -75,12 +73,12 @@ impl Coding {
 }
 
 /// Whether `reply` is large, or is streamed and may become large.
-pub fn is_large(reply: &Reply) -> bool {
+pub fn is_large(reply: &Response) -> bool {
     reply.body().size_hint().exact().is_none_or(|length| length >= MIN_BYTES as u64)
 }
 
 /// Compresses `reply` if `coding` allows that, and the response is of a kind and a size that gains by it.
-pub async fn apply(front: &Front, coding: Coding, reply: Reply) -> Reply {
+pub async fn apply(pool: &BulkPool, deadline: Instant, coding: Coding, reply: Response) -> Response {
     let is_document = |kind: &HeaderValue| kind == JSON || kind.as_bytes().starts_with(b"text/csv");
     if coding == Coding::Exempt
         || !is_large(&reply)
@@ -94,19 +92,19 @@ pub async fn apply(front: &Front, coding: Coding, reply: Reply) -> Reply {
     let (coding, body) = if coding == Coding::Identity {
         (coding, body)
     } else if body.size_hint().exact().is_none() {
-        (coding, in_parts(front.upstream.bulk.clone(), body))
+        (coding, in_parts(pool.clone(), body))
     } else {
         let Ok(plain) = to_bytes(body, usize::MAX).await else {
             return Refused::unexpected_data().into_reply(Surface::V1);
         };
         let memo = head.extensions.remove::<Arc<Memo>>().unwrap_or_else(|| Memo::new(plain.len()));
-        match memo.pack(&front.upstream.bulk, front.deadline(), &plain).await {
+        match memo.pack(pool, deadline, &plain).await {
             Some(packed) => (coding, packed.into()),
             None => (Coding::Identity, plain.into()),
         }
     };
     coding.declare(&mut head.headers);
-    Reply::from_parts(head, body)
+    Response::from_parts(head, body)
 }
 
 /// Compresses content that is sent many times, and so is worth more work.

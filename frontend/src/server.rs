@@ -69,7 +69,7 @@ impl Service<Request> for Requests {
                 return Either::Left(ready(Ok(reply)));
             }
             let coding = Coding::of(&request);
-            Box::pin(async move { compression::apply(&front, coding, reply).await })
+            Box::pin(async move { api::compress(&front, coding, reply).await })
         } else {
             api::answer(front, request)
         };

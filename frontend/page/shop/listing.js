@@ -36,7 +36,7 @@ function productQueries(items) {
 export class Listing {
   /** @type {Filter} */
   filter = { text: "", topic: "", sort: "", inStock: false };
-  /** @type {Set<number>} The items that were read, in the server's order. While `isPending`, those of the last filter. */
+  /** @type {Set<number>} The items that were read, in order. While `isPending`, those of the last filter. */
   numbers = new Set();
   /** @type {string | null} The cursor of the next page, if there is one. */
   next = null;
