@@ -108,6 +108,8 @@ export interface ItemFilter {
   in_stock?: boolean;
   owed?: boolean;
   promised?: boolean;
+  lookup?: Array<string>;
+  with_kits?: boolean;
   min_revision?: number | null;
 }
 

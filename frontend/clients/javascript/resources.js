@@ -12,6 +12,9 @@ import { channelOrderPath, checked, checkedKey, itemOf, itemPath, matchesNothing
 /** The minimum timeout for testing a webhook, because a front end waits up to 35 s for the webhook's receiver. */
 const TEST_SECONDS = 45;
 
+/** Front ends cache only small pages of items, so a list of items asks for this many before it asks for large ones. */
+const CACHED_PAGES = 10;
+
 /** The refusals with which the store says that a hold has ended, and that this customer cannot have its units now. */
 const UNITS_GONE = ["cannot-fill", "customer-needed", "limit-reached", "no-such-item", "not-open", "not-served", "out-of-stock"];
 
@@ -32,8 +35,8 @@ export function resources(http) {
   }
 
   /** @param {string} path @param {string} member @param {object} query @param {(entry: any) => any} [convert] */
-  async function* list(path, member, query, convert = (entry) => entry) {
-    for await (const page of http.pages(path, query)) yield* page[member].map(convert);
+  async function* list(path, member, query, convert = (entry) => entry, growAfter = 1) {
+    for await (const page of http.pages(path, query, growAfter)) yield* page[member].map(convert);
   }
 
   /** @param {number | string} item */
@@ -69,7 +72,7 @@ export function resources(http) {
       }
       return found;
     },
-    list: (filters = {}) => list("/items", "items", filters, itemOf),
+    list: (filters = {}) => list("/items", "items", filters, itemOf, CACHED_PAGES),
     page: (filters = {}) => firstPage("/items", "items", filters, itemOf),
     summary: async (filters = {}) =>
       (matchesNothing(filters) ? { ...(await http.read("/items:summary", {})), total: 0, topics: [] } : http.read("/items:summary", filters)),

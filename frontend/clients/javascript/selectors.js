@@ -2,5 +2,6 @@
 
 export const BODY_SELECTORS = ["from", "line", "lines", "location", "locations"];
 export const FILTERS = ["barcode", "channel", "currency", "customer", "day", "from", "fulfilment", "id_suffix",
-    "in_stock", "item", "kind", "location", "max_quantity", "numbers", "owed", "period", "product", "promised", "q",
-    "ready", "reference", "shipment_reference", "sku", "state", "to", "topic", "unmatched"];
+    "in_stock", "item", "kind", "location", "lookup", "max_quantity", "numbers", "owed", "period", "product",
+    "promised", "q", "ready", "reference", "shipment_reference", "sku", "state", "to", "topic", "unmatched",
+    "with_kits"];

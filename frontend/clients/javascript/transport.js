@@ -3,7 +3,7 @@
 import { refusalOf } from "./errors.js";
 import { NoSuchItem, NotPermitted, TokenNeeded } from "./refusals.js";
 import { Attempts, now } from "./retries.js";
-import { checkedKey, eventParser, filtersOf, itemPath, matchesNothing, queryString, webCrypto } from "./wire.js";
+import { checkedKey, eventParser, filtersOf, itemPath, matchesNothing, nextPageSize, queryString, webCrypto } from "./wire.js";
 
 /** @typedef {(url: string, request: RequestInit) => Promise<Response>} Fetch */
 
@@ -165,14 +165,24 @@ export class Transport {
     return filters;
   }
 
-  /** @param {string} path @param {object} query @returns {AsyncGenerator<any, void>} */
-  async *pages(path, query) {
+  /**
+   * Yields each page. After `growAfter` pages it asks for larger ones, unless the caller has given a `limit`.
+   * @param {string} path
+   * @param {object} query
+   * @returns {AsyncGenerator<any, void>}
+   */
+  async *pages(path, query, growAfter = Infinity) {
     const filters = await this.resolved(query);
+    let smallPagesLeft = "limit" in filters ? Infinity : growAfter;
     while (!matchesNothing(filters)) {
+      const began = now();
       const page = await this.read(path, filters);
+      const seconds = now() - began;
       yield page;
       if (!hasMore(page)) return;
       filters.after = page.next;
+      smallPagesLeft -= 1;
+      if (smallPagesLeft <= 0) filters.limit = nextPageSize(filters.limit, seconds, this.limits.attemptTimeout);
     }
   }
 

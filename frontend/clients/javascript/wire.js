@@ -3,6 +3,8 @@
 import { BODY_SELECTORS, FILTERS } from "./selectors.js";
 
 const MAX_SKUS = 200;
+const DEFAULT_PAGE = 100;
+const MAX_PAGE = 1000;
 const MAX_QUERY_BYTES = 7000; // Proxies such as nginx refuse a request line of more than 8 KiB.
 
 /**
@@ -107,14 +109,14 @@ function asText(value) {
 }
 
 /**
- * Builds a query string. A list in `sku` or `product` repeats the parameter, and other lists are joined by commas.
+ * Builds a query string. A list in `sku`, `product` or `lookup` repeats the parameter; others are joined by commas.
  * @param {object} query
  */
 export function queryString(query) {
   const filters = filtersOf(query);
   if (matchesNothing(filters)) throw new TypeError("a filter is empty: leave it out if you mean all");
   const pairs = Object.entries(filters).flatMap(([name, value]) =>
-    (name === "sku" || name === "product" ? [value].flat() : [value]).map((one) => [name, asText(one)]));
+    (["sku", "product", "lookup"].includes(name) ? [value].flat() : [value]).map((one) => [name, asText(one)]));
   return pairs.length > 0 ? `?${new URLSearchParams(pairs)}` : "";
 }
 
@@ -136,6 +138,18 @@ export function* skuGroups(skus) {
     size += length;
   }
   if (group.length > 0) yield group;
+}
+
+/**
+ * Returns how many entries to ask for, after a page of `size` took `seconds`. A page should take at most a quarter of
+ * `attemptTimeout`, so that a narrow link or a busy store gets small pages.
+ * @param {number | undefined} size
+ * @param {number} seconds
+ * @param {number} attemptTimeout
+ */
+export function nextPageSize(size, seconds, attemptTimeout) {
+  const fitting = ((size ?? DEFAULT_PAGE) * attemptTimeout) / 4 / Math.max(seconds, 0.001);
+  return Math.floor(Math.max(DEFAULT_PAGE, Math.min(fitting, MAX_PAGE)));
 }
 
 /** @type {(text: string) => any} */

@@ -18,6 +18,7 @@ import httpx
 
 import cluster
 from catalog_store import Store
+from catalog_store._threads import end_idle_threads
 
 # How long a thread keeps its lock. A slow machine can only make a test miss the race, and not fail it.
 HOLD_SECONDS = 0.5
@@ -127,9 +128,28 @@ class Fork(unittest.TestCase):
         lock = LockAtThreadExit()
         client = self.own_client(lambda _: lock.take_when_this_thread_ends())
         self.store(cluster.URLS, http_client=client, hedge_after=NEVER).shop.get()
+        end_idle_threads()
         while lock.is_free() and os.path.exists(f"/proc/self/task/{lock.thread_id}"):
             time.sleep(0.001)
         self.assertTrue(holds_in_child(lock.is_free), "the child would wait for ever")
+
+    def test_a_fork_ends_the_idle_threads(self) -> None:
+        threads: list[threading.Thread] = []
+        client = self.own_client(lambda _: threads.append(threading.current_thread()))
+        self.store(cluster.URLS, http_client=client, hedge_after=NEVER).shop.get()
+        self.assertTrue(threads[-1].is_alive())
+        self.assertTrue(holds_in_child(lambda: True))
+        self.assertFalse(threads[-1].is_alive())
+
+    def test_the_idle_thread_of_another_process_gets_no_attempt(self) -> None:
+        threads: list[threading.Thread] = []
+        client = self.own_client(lambda _: threads.append(threading.current_thread()))
+        store = self.store(cluster.URLS, http_client=client, hedge_after=NEVER)
+        store.shop.get()
+        with mock.patch("os.getpid", return_value=-1):
+            store.shop.get()
+            end_idle_threads()
+        self.assertIsNot(threads[0], threads[-1])
 
     def assert_fork_outlasts_the_attempt_at(self, url: str) -> None:
         """The call may take an hour, far longer than the test, so only its own timeout ends the attempt at `url`."""

@@ -1,6 +1,8 @@
 """What only the Python library has to get right: attributes, threads, `fork`, event loops and its hedging."""
 
 import asyncio
+import contextvars
+import gc
 import json
 import logging
 import multiprocessing
@@ -9,13 +11,16 @@ import pickle
 import socket
 import ssl
 import sys
+import threading
 import time
 import unittest
 import uuid
 import warnings
+import weakref
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 from decimal import Decimal
+from typing import Any
 from unittest import mock
 
 import httpx
@@ -23,6 +28,7 @@ import httpx
 import cluster
 from catalog_store import AsyncStore, OutcomeUnknown, OutOfStock, Store, sign_webhook, types, verify_webhook
 from catalog_store._retries import Attempts, FrontEnds
+from catalog_store._threads import end_idle_threads
 from proxy import Proxies
 from scenario import new_key
 
@@ -154,8 +160,39 @@ with catalog_store.Store({urls!r}, **options) as store:
             cluster.run(sys.executable, "-c", program)
 
     def test_a_call_works_when_no_thread_can_start(self) -> None:
-        with mock.patch("threading.Thread.start", side_effect=RuntimeError):
+        end_idle_threads()
+        with mock.patch("threading.Thread.start", side_effect=RuntimeError) as start:
             self.buy(1)
+        self.assertTrue(start.called)
+
+    def test_calls_in_a_row_share_a_thread_which_keeps_nothing_of_them(self) -> None:
+        span = contextvars.ContextVar[int]("span")
+        seen: list[tuple[threading.Thread, int]] = []
+        hooks = {"request": [lambda _: seen.append((threading.current_thread(), span.get()))]}
+        tls = ssl.create_default_context(cafile=cluster.CA)
+        with httpx.Client(verify=tls, trust_env=False, event_hooks=hooks) as own:
+            limits: dict[str, Any] = {"timeout": 3600, "attempt_timeout": 3600, "hedge_after": 3600}
+            store = Store(cluster.URLS, token=cluster.TOKEN, http_client=own, **limits)
+            for number in range(5):
+                span.set(number)
+                store.shop.get()
+        threads = {thread for thread, _ in seen}
+        self.assertEqual((len(threads - {threading.current_thread()}), len(threads)), (1, 1))
+        self.assertEqual({number for _, number in seen}, set(range(5)))
+        transport = weakref.ref(store._http)
+        del store
+        end = time.monotonic() + cluster.TIMEOUT
+        while transport() is not None and time.monotonic() < end:
+            gc.collect()
+        self.assertIsNone(transport())
+
+    def test_type_hints_are_inspected_only_once(self) -> None:
+        order = {"lines": [{"from": [{"location": "main"}]}], "reported": None, "shipments": "of a later release"}
+        types.Order(order)
+        with mock.patch("catalog_store._document.get_args") as get_args:
+            converted = types.Order(order)
+        self.assertEqual((converted, get_args.call_count), (order, 0))
+        self.assertEqual([place.location for place in converted.lines[0].from_ or []], ["main"])
 
     def test_no_log_has_the_token(self) -> None:
         with self.assertLogs(level=logging.DEBUG) as logs:

@@ -1,11 +1,13 @@
 """What a read selects, and how recent it is."""
 
 import json
+import time
 import uuid
 from typing import Any
+from urllib.parse import parse_qs, urlsplit
 
 import cluster
-from proxy import hang
+from proxy import Exchange, hang
 from scenario import Raised, Scenario, lines, new_key
 
 # These choose how a result is cut, ordered or shown, or are narrowest when they are absent.
@@ -70,6 +72,31 @@ class Selectors(Scenario):
             self.connect()
             last = self.call("items.page", topic=topic, limit=2, after=first["next"], **order)
             self.assertEqual(([item["cost"] for item in first["data"] + last["data"]], last["next"]), (costs, None))
+
+    def page_sizes(self, method: str, field: str, pages: int, seconds: float = 0, **filters: Any) -> list[str]:
+        """The `limit` of each request with which `method` reads a list. The proxies play a store with so many pages."""
+        sizes: list[str] = []
+
+        def respond(exchange: Exchange) -> None:
+            sizes.extend(parse_qs(urlsplit(exchange.path).query).get("limit", ["default"]))
+            time.sleep(seconds)
+            page = {field: [{"quantity": 1}], "next": "1" if len(sizes) < pages else None}
+            exchange.respond(200, {"content-type": "application/json"}, json.dumps(page).encode())
+
+        self.proxies.otherwise = respond
+        self.assertEqual(len(list(self.iterate(method, **filters))), pages)
+        return sizes
+
+    def test_a_long_list_is_read_in_large_pages(self) -> None:
+        self.connect(timeout=3600, attempt_timeout=3600, hedge_after=3600)
+        for method, field in [("orders.list", "orders"), ("journal.list", "entries"), ("holds.list", "holds")]:
+            self.assertEqual(self.page_sizes(method, field, 3), ["default", "1000", "1000"])
+        self.assertEqual(self.page_sizes("items.list", "items", 11), ["default"] * 10 + ["1000"])
+        self.assertEqual(self.page_sizes("orders.list", "orders", 2, limit=7), ["7", "7"])
+
+    def test_pages_stay_smaller_if_large_ones_could_time_out(self) -> None:
+        self.connect(attempt_timeout=30)
+        self.assertLessEqual(int(self.page_sizes("orders.list", "orders", 2, seconds=0.8)[1]), 100 * 30 / 4 / 0.8)
 
 
 class Recency(Scenario):

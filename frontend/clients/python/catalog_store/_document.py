@@ -1,11 +1,13 @@
 """Dictionaries for JSON responses, whose fields can also be read as attributes."""
 
 import warnings
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from functools import cache
 from typing import TYPE_CHECKING, Any, get_args, get_origin, get_type_hints
 
 NOT_FETCHED = "sellable was not fetched: pass stock=True to items.get or a list, or use stock.get"
+
+Converter = Callable[[Any], Any]
 
 
 class Document(dict[str, Any]):
@@ -16,8 +18,10 @@ class Document(dict[str, Any]):
     """
 
     def __init__(self, members: Mapping[str, Any] | Iterable[tuple[str, Any]]) -> None:
-        hints = _hints(type(self))
-        super().__init__({name: _convert(hints.get(name), value) for name, value in dict(members).items()})
+        dict.__init__(self, members)
+        for name, convert in _converters(type(self)):
+            if name in self:
+                self[name] = convert(self[name])
 
     # The dynamic attribute methods are hidden from type checkers, so that misspelt field names are still reported.
     if not TYPE_CHECKING:
@@ -62,16 +66,51 @@ def _hints(kind: type) -> dict[str, Any]:
     return {name.removesuffix("_"): hint for name, hint in get_type_hints(kind).items()}
 
 
-def _convert(hint: Any, value: Any) -> Any:
-    if isinstance(value, Document):
-        return value
-    for option in (hint, *get_args(hint)):
-        if isinstance(value, list) and get_origin(option) is list:
-            return [_convert(get_args(option)[0], element) for element in value]
-        is_class = isinstance(option, type) and get_origin(option) is None
-        if isinstance(value, dict) and is_class and issubclass(option, Document):
-            # The classes of a union are distinguished by the literal value of their `type` field.
-            tags = get_args(_hints(option).get("type"))
-            if not tags or value.get("type") in tags:
-                return option(value)
-    return value
+@cache
+def _converters(kind: type) -> list[tuple[str, Converter]]:
+    """The fields that can have lists or documents. Type hints are slow to inspect, so each class does that once."""
+    return [(name, convert) for name, hint in _hints(kind).items() if (convert := _converter(hint))]
+
+
+def _converter(hint: Any) -> Converter | None:
+    """Returns the function that gives a value the classes that `hint` names, or None if the value can stay as it is."""
+    options = (hint, *get_args(hint))
+    for option in options:
+        if get_origin(option) is list:
+            return _list_converter(_converter(get_args(option)[0]))
+    convert = None
+    for option in reversed(options):
+        if isinstance(option, type) and get_origin(option) is None and issubclass(option, Document):
+            convert = _document_converter(option, otherwise=convert)
+    return convert
+
+
+def _list_converter(convert_element: Converter | None) -> Converter:
+    def convert(value: Any) -> Any:
+        if not isinstance(value, list):
+            return value
+        return list(map(convert_element, value) if convert_element else value)
+
+    return convert
+
+
+def _document_converter(kind: type[Document], otherwise: Converter | None) -> Converter:
+    # The classes of a union are distinguished by the literal value of their `type` field.
+    tags = get_args(_hints(kind).get("type"))
+    converters = _converters(kind)
+    new, fill = dict.__new__, dict.update
+
+    def convert(value: Any) -> Any:
+        if type(value) is not dict and (isinstance(value, Document) or not isinstance(value, dict)):
+            return value
+        if tags and value.get("type") not in tags:
+            return otherwise(value) if otherwise else value
+        # This does what `kind(value)` does, without the cost of a further call for each line of each order.
+        document = new(kind)
+        fill(document, value)
+        for name, convert_field in converters:
+            if name in value:
+                document[name] = convert_field(value[name])
+        return document
+
+    return convert

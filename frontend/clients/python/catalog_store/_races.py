@@ -41,20 +41,14 @@ class Race(Generic[T]):
         self._threads: list[AttemptThread] = []
 
     def start(self, work: Callable[[], T]) -> None:
-        def run() -> None:
-            try:
-                self._results.put(work())
-            except BaseException as error:
-                self._results.put(error)
-
-        thread = AttemptThread(run)
         try:
-            thread.start()
+            thread = AttemptThread.take()
         except RuntimeError:
             # No thread can start (the interpreter is exiting, or the thread limit is reached), so do the work here.
             self._results.put(work())
         else:
             self._threads.append(thread)
+            thread.submit(work, self._results)
 
     def next(self, seconds: float) -> T | None:
         """Returns the result of the next attempt that finishes, or None if no attempt finishes within `seconds`."""
@@ -67,4 +61,4 @@ class Race(Generic[T]):
 
     def close(self) -> None:
         for thread in self._threads:
-            thread.abandon()
+            thread.release()

@@ -2,5 +2,5 @@
 
 BODY_SELECTORS = {"from", "line", "lines", "location", "locations"}
 FILTERS = {"barcode", "channel", "currency", "customer", "day", "from", "fulfilment", "id_suffix", "in_stock", "item",
-    "kind", "location", "max_quantity", "numbers", "owed", "period", "product", "promised", "q", "ready", "reference",
-    "shipment_reference", "sku", "state", "to", "topic", "unmatched"}
+    "kind", "location", "lookup", "max_quantity", "numbers", "owed", "period", "product", "promised", "q", "ready",
+    "reference", "shipment_reference", "sku", "state", "to", "topic", "unmatched", "with_kits"}

@@ -17,6 +17,7 @@ Key = str | UUID
 MAX_SKUS = 200
 # Limits the length of a query, because proxies such as nginx reject a request line of more than 8 KiB.
 MAX_QUERY_BYTES = 7000
+DEFAULT_PAGE, MAX_PAGE = 100, 1000
 
 
 def checked_key(key: Key) -> str:
@@ -112,7 +113,7 @@ def query_string(query: Mapping[str, Any]) -> str:
     query = filters_of(query)
     if matches_nothing(query):
         raise ValueError("a filter is empty: leave it out if you mean all")
-    repeated = {name: query.pop(name, []) for name in ("product", "sku")}
+    repeated = {name: query.pop(name, []) for name in ("lookup", "product", "sku")}
     pairs = [*query.items()]
     for name, values in repeated.items():
         pairs += [(name, value) for value in (values if isinstance(values, list) else [values])]
@@ -134,6 +135,15 @@ def sku_groups(skus: Iterable[str]) -> Iterator[list[str]]:
         size += length
     if group:
         yield group
+
+
+def next_page_size(size: int, seconds: float, attempt_timeout: float) -> int:
+    """Returns how many entries to ask for, after a page of `size` took `seconds`.
+
+    A page should take at most a quarter of `attempt_timeout`, so that a narrow link or a busy store gets small pages.
+    """
+    fitting = size * attempt_timeout / 4 / max(seconds, 0.001)
+    return int(max(DEFAULT_PAGE, min(fitting, MAX_PAGE)))
 
 
 def json_object(content: bytes | str) -> Json | None:

@@ -118,6 +118,8 @@ class ItemFilter(TypedDict, total=False):
     in_stock: bool
     owed: bool
     promised: bool
+    lookup: Sequence[str]
+    with_kits: bool
     min_revision: int | None
 
 

@@ -36,6 +36,8 @@ from .transport import Transport
 
 # The refusals with which the store says that a hold has ended, and that this customer cannot have its units now.
 UNITS_GONE = "cannot-fill customer-needed limit-reached no-such-item not-open not-served out-of-stock".split()
+# Front ends cache only small pages of items, so a list of items asks for this many before it asks for large ones.
+CACHED_PAGES = 10
 
 
 class Recency(TypedDict, total=False):
@@ -91,7 +93,7 @@ class Items(Resource):
         return await self._http.page("/items", "items", filters, item_of)
 
     async def list(self, **filters: Unpack[params.ItemFilter]) -> AsyncGenerator[types.Item, None]:
-        async for page in self._http.pages("/items", filters):
+        async for page in self._http.pages("/items", filters, grow_after=CACHED_PAGES):
             for item in page["items"]:
                 yield item_of(item)
 
@@ -239,7 +241,7 @@ class Orders(Resource):
         return await self._http.page("/orders", "orders", filters, types.Order)
 
     async def list(self, **filters: Unpack[params.OrderFilter]) -> AsyncGenerator[types.Order, None]:
-        async for page in self._http.pages("/orders", filters):
+        async for page in self._http.pages("/orders", filters, grow_after=1):
             for order in page["orders"]:
                 yield types.Order(order)
 
@@ -430,7 +432,7 @@ class Holds(Resource):
         return await self._http.page("/holds", "holds", checked(filters, {"by"}), types.Hold)
 
     async def list(self, **filters: Unpack[params.HoldFilter]) -> AsyncGenerator[types.Hold, None]:
-        async for page in self._http.pages("/holds", checked(filters, {"by"})):
+        async for page in self._http.pages("/holds", checked(filters, {"by"}), grow_after=1):
             for hold in page["holds"]:
                 yield types.Hold(hold)
 
@@ -441,7 +443,7 @@ class Journal(Resource):
 
     async def list(self, **filters: Unpack[params.JournalFilter]) -> AsyncGenerator[types.JournalEntry, None]:
         """Yields the journal entries that exist now. To continue later, pass the last entry's `cursor` as `after`."""
-        async for page in self._http.pages("/journal", filters):
+        async for page in self._http.pages("/journal", filters, grow_after=1):
             for entry in page["entries"]:
                 yield types.JournalEntry(entry)
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import math
 import time
 import uuid
 from collections.abc import AsyncGenerator, Callable, Mapping
@@ -19,6 +20,7 @@ from .._refusals import NoSuchItem, NotPermitted, TokenNeeded
 from .._results import Entry, Page
 from .._retries import Attempts, FrontEnds, Timeouts
 from .._wire import (
+    DEFAULT_PAGE,
     EventParser,
     Json,
     Key,
@@ -28,6 +30,7 @@ from .._wire import (
     item_path,
     json_object,
     matches_nothing,
+    next_page_size,
     query_string,
 )
 from .connections import Connections
@@ -164,14 +167,23 @@ class Transport:
                     return Page(list(map(kind, page[field])), str(page["next"]) if _has_more(page) else None)
         return Page([], None)
 
-    async def pages(self, path: str, query: Mapping[str, Any]) -> AsyncGenerator[Json, None]:
+    async def pages(
+        self, path: str, query: Mapping[str, Any], grow_after: float = math.inf
+    ) -> AsyncGenerator[Json, None]:
+        """Yields each page. After `grow_after` pages it asks for larger ones, unless the caller has given a `limit`."""
         query = await self._resolved(query)
+        small_pages_left = math.inf if "limit" in query else grow_after
         while not matches_nothing(query):
+            began = time.monotonic()
             page = await self.read(path, query)
+            seconds = time.monotonic() - began
             yield page
             if not _has_more(page):
                 return
             query = {**query, "after": page["next"]}
+            small_pages_left -= 1
+            if small_pages_left <= 0:
+                query["limit"] = next_page_size(query.get("limit", DEFAULT_PAGE), seconds, self.attempt_timeout)
 
     async def events(self, path: str, query: Mapping[str, Any], wanted: str) -> AsyncGenerator[Json, None]:
         """Yields the data of each server-sent event named `wanted`, exactly once.

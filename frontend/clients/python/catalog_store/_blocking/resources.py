@@ -37,6 +37,8 @@ from .transport import Transport
 
 # The refusals with which the store says that a hold has ended, and that this customer cannot have its units now.
 UNITS_GONE = "cannot-fill customer-needed limit-reached no-such-item not-open not-served out-of-stock".split()
+# Front ends cache only small pages of items, so a list of items asks for this many before it asks for large ones.
+CACHED_PAGES = 10
 
 
 class Recency(TypedDict, total=False):
@@ -92,7 +94,7 @@ class Items(Resource):
         return self._http.page("/items", "items", filters, item_of)
 
     def list(self, **filters: Unpack[params.ItemFilter]) -> Generator[types.Item, None, None]:
-        for page in self._http.pages("/items", filters):
+        for page in self._http.pages("/items", filters, grow_after=CACHED_PAGES):
             for item in page["items"]:
                 yield item_of(item)
 
@@ -240,7 +242,7 @@ class Orders(Resource):
         return self._http.page("/orders", "orders", filters, types.Order)
 
     def list(self, **filters: Unpack[params.OrderFilter]) -> Generator[types.Order, None, None]:
-        for page in self._http.pages("/orders", filters):
+        for page in self._http.pages("/orders", filters, grow_after=1):
             for order in page["orders"]:
                 yield types.Order(order)
 
@@ -431,7 +433,7 @@ class Holds(Resource):
         return self._http.page("/holds", "holds", checked(filters, {"by"}), types.Hold)
 
     def list(self, **filters: Unpack[params.HoldFilter]) -> Generator[types.Hold, None, None]:
-        for page in self._http.pages("/holds", checked(filters, {"by"})):
+        for page in self._http.pages("/holds", checked(filters, {"by"}), grow_after=1):
             for hold in page["holds"]:
                 yield types.Hold(hold)
 
@@ -442,7 +444,7 @@ class Journal(Resource):
 
     def list(self, **filters: Unpack[params.JournalFilter]) -> Generator[types.JournalEntry, None, None]:
         """Yields the journal entries that exist now. To continue later, pass the last entry's `cursor` as `after`."""
-        for page in self._http.pages("/journal", filters):
+        for page in self._http.pages("/journal", filters, grow_after=1):
             for entry in page["entries"]:
                 yield types.JournalEntry(entry)
 

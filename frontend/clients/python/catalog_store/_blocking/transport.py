@@ -2,6 +2,7 @@
 """Sends HTTP requests and reads event streams. The class `Attempts` decides when and where to retry."""
 
 import json
+import math
 import time
 import uuid
 from collections.abc import Callable, Generator, Mapping
@@ -19,6 +20,7 @@ from .._refusals import NoSuchItem, NotPermitted, TokenNeeded
 from .._results import Entry, Page
 from .._retries import Attempts, FrontEnds, Timeouts
 from .._wire import (
+    DEFAULT_PAGE,
     EventParser,
     Json,
     Key,
@@ -28,6 +30,7 @@ from .._wire import (
     item_path,
     json_object,
     matches_nothing,
+    next_page_size,
     query_string,
 )
 from .connections import Connections
@@ -164,14 +167,23 @@ class Transport:
                     return Page(list(map(kind, page[field])), str(page["next"]) if _has_more(page) else None)
         return Page([], None)
 
-    def pages(self, path: str, query: Mapping[str, Any]) -> Generator[Json, None, None]:
+    def pages(
+        self, path: str, query: Mapping[str, Any], grow_after: float = math.inf
+    ) -> Generator[Json, None, None]:
+        """Yields each page. After `grow_after` pages it asks for larger ones, unless the caller has given a `limit`."""
         query = self._resolved(query)
+        small_pages_left = math.inf if "limit" in query else grow_after
         while not matches_nothing(query):
+            began = time.monotonic()
             page = self.read(path, query)
+            seconds = time.monotonic() - began
             yield page
             if not _has_more(page):
                 return
             query = {**query, "after": page["next"]}
+            small_pages_left -= 1
+            if small_pages_left <= 0:
+                query["limit"] = next_page_size(query.get("limit", DEFAULT_PAGE), seconds, self.attempt_timeout)
 
     def events(self, path: str, query: Mapping[str, Any], wanted: str) -> Generator[Json, None, None]:
         """Yields the data of each server-sent event named `wanted`, exactly once.
