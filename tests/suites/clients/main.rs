@@ -162,6 +162,16 @@ async fn the_manual_has_the_signatures_of_both_libraries() {
     passes(Command::new("python3").arg(file(SIGNATURES)).env("PYTHONPATH", path)).await;
 }
 
+/// The page is left out, because its rows take longer than all others together.
+#[tokio::test]
+async fn each_row_of_the_width_benchmark_has_its_effect() {
+    if python_path(&["python-clients"]).is_some() && has("node", "nodejs") {
+        let mut command = Command::new(file("tests/tools/width/run"));
+        command.arg(programs()).args(["--check", "--sizes", "tiny", "--latencies", "0", "--limit", "120"]);
+        passes(command.args(["--interfaces", "http,catalogctl,python,javascript"]).kill_on_drop(true)).await;
+    }
+}
+
 async fn scenarios(library: &str) {
     let Some(path) = python_path(&["python-clients"]) else { return };
     // These need a store of their own, because they change its currency.

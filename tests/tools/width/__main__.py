@@ -26,8 +26,8 @@ def parser() -> argparse.ArgumentParser:
     add("--sizes", default="small,large", help=f"some of {','.join(SIZES)}; default: small,large")
     add("--latencies", default="0,50", help="added round trips in milliseconds; default: 0,50")
     add("--seed", type=int, default=1, help="decides the data")
-    add("--limit", type=float, default=20, help="the seconds after which an operation is given up; default: 20")
-    add("--once", action="store_true", help="takes one sample of each figure, to check that the rows work")
+    add("--limit", type=float, default=15, help="the seconds after which an operation is given up; default: 15")
+    add("--check", action="store_true", help="takes one sample of each figure, and fails if one is over the limit")
     add("--everything", action="store_true", help="also runs the long rows on the large store with latency")
     add("--json", type=Path, help="writes the figures to this file")
     add("--show", type=Path, nargs="+", metavar="JSON", help="prints a run, or two side by side, and measures nothing")
@@ -69,7 +69,7 @@ def main() -> int:
         latencies=[int(text) for text in options.latencies.split(",")],
         seed=options.seed,
         limit=options.limit,
-        once=options.once,
+        once=options.check,
         everything=options.everything,
         json=options.json,
     )
@@ -77,7 +77,7 @@ def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     figures = run(settings)
     print(report.table(figures))
-    return int(any(figure.error for figure in figures))
+    return int(any(figure.error or (figure.is_over and options.check) for figure in figures))
 
 
 if __name__ == "__main__":

@@ -13,10 +13,10 @@ BATCH = 1000
 
 
 class Api:
-    def __init__(self, url: str, *, is_patient: bool = False) -> None:
-        """A patient client repeats a request while the store is overloaded, or builds its indexes."""
+    """Repeats a request while the store is overloaded, or builds its indexes."""
+
+    def __init__(self, url: str) -> None:
         self.url = url
-        self._retried = (429, 503) if is_patient else ()
         self._client = httpx.Client(base_url=url, timeout=None, trust_env=False)
         self._answered_at = -math.inf
 
@@ -32,7 +32,7 @@ class Api:
         if method != "GET":
             options["headers"] = {"Idempotency-Key": options.pop("key", None) or str(uuid.uuid4())}
         response = self._client.request(method, path, **options)
-        while response.status_code in self._retried:
+        while response.status_code in (429, 503):
             time.sleep(0.1)
             response = self._client.request(method, path, **options)
         if not response.is_success:

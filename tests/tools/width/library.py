@@ -2,10 +2,10 @@
 
 import json
 import os
-import subprocess
 import sys
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
+from subprocess import PIPE, Popen
 from typing import Any
 
 from .stopwatch import Stopwatch
@@ -30,13 +30,12 @@ class Library:
         else:
             self._command = [sys.executable, "-m", "width.caller", *urls]
         self._environment = {**os.environ, "PYTHONPATH": f"{libraries / 'python'}:{os.environ['PYTHONPATH']}"}
-        self._process: subprocess.Popen[str] | None = None
+        self._process: Popen[str] | None = None
 
     def call(self, call: Call, stopwatch: Stopwatch) -> object:
         try:
             if self._process is None:
-                pipe = subprocess.PIPE
-                self._process = subprocess.Popen(self._command, stdin=pipe, stdout=pipe, text=True, env=self._environment)
+                self._process = Popen(self._command, stdin=PIPE, stdout=PIPE, text=True, env=self._environment)
                 # The first call loads modules and opens a connection.
                 self._exchange(Call("shop.get"))
             stopwatch.start()

@@ -27,7 +27,7 @@ def place_orders(url: str, items: int, done: Any) -> None:
 
 
 def read_reports(url: str, days: list[str], done: Any) -> None:
-    api = Api(url, is_patient=True)
+    api = Api(url)
     for number in count():
         done.value += 1
         api.get("/v1/sales", by="item", to=days[-1], **{"from": days[number % (len(days) - 1)]})

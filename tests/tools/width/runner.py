@@ -1,5 +1,6 @@
 """Loads each store, and measures each row through each interface."""
 
+import gc
 import sys
 import time
 from collections.abc import Callable, Generator, Iterator
@@ -121,6 +122,8 @@ def measure_store(settings: Settings, size: str, browser: Callable[[], Browser])
             shop = stack.enter_context(open_shop(settings.programs, SIZES[size], settings.seed))
             shop.load()
         print(f"the {size} store is loaded after {time.monotonic() - began:.0f} s", file=sys.stderr)
+        # Otherwise the collector would walk through the seeded data while plain httpx is timed.
+        gc.freeze()
         link = stack.enter_context(link_to(shop.api.url))
         clients = stack.enter_context(closing(Clients(shop, link, settings.libraries, browser)))
         for row in settings.rows:

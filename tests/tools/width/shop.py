@@ -106,5 +106,5 @@ def dev_store(programs: Path) -> Iterator[str]:
 
 @contextmanager
 def open_shop(programs: Path, size: seed.Size, seed_number: int) -> Iterator[Shop]:
-    with dev_store(programs) as url, closing(Api(url, is_patient=True)) as api, tempfile.TemporaryDirectory() as folder:
+    with dev_store(programs) as url, closing(Api(url)) as api, tempfile.TemporaryDirectory() as folder:
         yield Shop(api, programs, Path(folder), size, seed_number)

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from .link import Link
 
 # The limit of the steps before and after an operation.
-UNTIMED_SECONDS = 60
+UNTIMED_SECONDS = 120
 
 
 class Over(BaseException):

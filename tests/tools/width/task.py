@@ -99,7 +99,7 @@ class Row:
     prepare: Callable[[Shop], Task]
     # Samples are taken until this time has passed, so a slow operation runs once.
     seconds: float = 0.15
-    # A long row reads a whole ledger. To save time, it does not run on the large store with latency.
+    # A long row grows with the store. To save time, it does not run on the large store with latency.
     is_long: bool = False
     # What else the store does meanwhile.
     beside: Callable[[Shop], AbstractContextManager[object]] = nullcontext

@@ -92,6 +92,6 @@ def hide_fifth(shop: Shop) -> Task:
 ROWS = [
     Row("change-two", "changes the prices of two items", change_two),
     Row("change-500", "changes the 500 prices of a topic", change_topic_prices),
-    Row("change-fifth", "changes the prices of a fifth of the items", change_fifth),
-    Row("hide-fifth", "takes a fifth of the items off sale", hide_fifth),
+    Row("change-fifth", "changes the prices of a fifth of the items", change_fifth, is_long=True),
+    Row("hide-fifth", "takes a fifth of the items off sale", hide_fifth, is_long=True),
 ]

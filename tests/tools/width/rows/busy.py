@@ -22,6 +22,6 @@ def export(shop: Shop) -> Task:
 
 
 ROWS = [
-    Row("busy-search", "searches beside sales reports and 100 orders a second", search, 1, beside=load.orders_and_reports),
+    Row("busy-search", "searches beside reports and 100 orders a second", search, 1, beside=load.orders_and_reports),
     Row("busy-export", "exports all items beside 100 orders a second", export, is_long=True, beside=load.orders),
 ]

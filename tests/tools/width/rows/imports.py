@@ -116,7 +116,7 @@ def undo_in_page(shop: Shop) -> Task:
 ROWS = [
     Row("import-ten", "imports ten prices", lambda shop: import_prices(shop, shop.dice.sample(shop.goods, 10))),
     Row("import-delivery", "imports a delivery of 20 rows", import_delivery),
-    Row("import-plan", "shows what the prices of a fifth of the items would change", plan),
+    Row("import-plan", "shows what the prices of a fifth of the items would change", plan, is_long=True),
     Row("import-undo", "takes an import of 500 prices back", undo),
     Row("import-undo-page", "the same for an import that the page has made", undo_in_page),
 ]

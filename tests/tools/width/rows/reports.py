@@ -61,7 +61,7 @@ def closing_stock(shop: Shop) -> Task:
 
 
 ROWS = [
-    Row("sales-by-item", "reads a year's sales of all items", sales_by_item),
+    Row("sales-by-item", "reads a year's sales of all items", sales_by_item, is_long=True),
     Row("sales-by-month", "reads a year's sales by month", sales_by_month),
     Row("closing-stock", "reads the stock of all shelves, a month ago", closing_stock),
 ]
