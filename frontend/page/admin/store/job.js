@@ -94,7 +94,8 @@ export function showProgress({ title, noun, measure, sendNext, warning, remarks,
   };
   const offer = (/** @type {import("../page-types.js").Child[]} */ ...buttons) => {
     foot.replaceChildren(actions(...buttons));
-    foot.querySelector("button")?.focus();
+    // The buttons are always in view, and scrolling to them would hide the result above a long list of remarks.
+    foot.querySelector("button")?.focus({ preventScroll: true });
   };
   const warn = (/** @type {Event} */ event) => event.preventDefault();
   const stop = (/** @type {Event} */ event) => {
