@@ -5,16 +5,16 @@ import { currency, hasShipments } from "../../shared/settings.js";
 import { may } from "../store/access.js";
 import { getItems } from "../ui/item-search.js";
 import { Panel } from "../store/live.js";
-import { addProduct } from "../product-form/form.js";
 import { getRows } from "../store/requests.js";
-import { editSettings } from "../settings/settings.js";
 import { actions, badge, button, card, link } from "../ui/widgets.js";
 
 /** @type {(title: string, text: string, isDone: boolean, ...controls: HTMLElement[]) => HTMLElement} */
 const step = (title, text, isDone, ...controls) =>
   h("li", {}, h("div", {}, h("h3", {}, title, " ", isDone && badge("Done", "good")), h("p", { class: "muted" }, text)), actions(...controls));
 
-function stepsCard() {
+async function stepsCard() {
+  // These forms are many files, which the overview of a store with items does not need.
+  const [{ addProduct }, { editSettings }] = await Promise.all([import("../product-form/form.js"), import("../settings/settings.js")]);
   const hasCurrency = Boolean(currency().code);
   return card("Set up your shop", null, h("ol", { class: "first-steps" },
     step("Choose a name and a currency", "Do this first: prices are not converted when the currency changes.", hasCurrency,
@@ -39,11 +39,11 @@ export function firstStepsOr(page, ...content) {
   const reports = h("div", { class: "stack", hidden: true }, content);
   // If the store does not respond, show the reports, which display the error themselves.
   const panel = new Panel({ ...page, onState: () => {} }, async (signal) => {
-    const isNew = await isEmpty(signal).catch(() => false);
+    const steps = await isEmpty(signal).then((isNew) => (isNew ? stepsCard() : null)).catch(() => null);
     if (signal.aborted) return [];
-    reports.hidden = isNew;
-    panel.element.hidden = !isNew;
-    return [isNew && stepsCard()];
+    reports.hidden = Boolean(steps);
+    panel.element.hidden = !steps;
+    return [steps];
   });
   return [panel.element, reports];
 }
