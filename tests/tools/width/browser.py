@@ -132,12 +132,14 @@ class Page:
 
 
 @contextmanager
-def start_driver() -> Iterator[str]:
+def start_driver(folder: str) -> Iterator[str]:
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
     command = ["chromedriver", f"--port={port}"]
     pipes: Json = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL}
-    with subprocess.Popen(command, text=True, start_new_session=True, **pipes) as driver:
+    # A killed browser leaves its temporary files behind.
+    environment = {**os.environ, "TMPDIR": folder}
+    with subprocess.Popen(command, env=environment, text=True, start_new_session=True, **pipes) as driver:
         try:
             assert driver.stdout
             if not any("successfully on port" in line for line in driver.stdout):
@@ -150,7 +152,7 @@ def start_driver() -> Iterator[str]:
 
 @contextmanager
 def open_browser() -> Iterator[Browser]:
-    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder, start_driver() as url:
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder, start_driver(folder) as url:
         arguments = [*ARGUMENTS, f"--disable-features={','.join(FEATURES_OFF)}", f"--user-data-dir={folder}/profile"]
         wanted = {"pageLoadStrategy": "none", "goog:chromeOptions": {"args": arguments}}
         with closing(Api(url)) as driver:
