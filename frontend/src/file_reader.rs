@@ -4,9 +4,10 @@
 //! lists ordinary API requests, which the web page then sends. So front ends keep no state for an import.
 //!
 //! The child is this same program, started with [`ARGUMENT`]. Its standard input has a line with the `Job`, then the
-//! file, then one line for each page of the store's items, and finally a line with `null`. For an undo file, the pages
-//! of the journal come before those of the items, and end with a `null` of their own. Its standard output is the
-//! preview, or an array of a count sheet's revisions if the job lacks the moves since then.
+//! file, and for an undo file the pages of the journal. The child then asks for the items that it needs, each time with
+//! a line on its standard output that starts with `?`, and gets their pages. Each page is a line, and a line with
+//! `null` follows the last. The rest of its output is the preview, or an array of a count sheet's revisions if the job
+//! lacks the moves since then.
 //!
 //! # Invariants
 //!
@@ -24,17 +25,18 @@ use std::{
 
 use anyhow::Context;
 use bytes::Bytes;
+use catalog_model::{levels::Gate, protocol::CHUNK, v2::ItemQuery};
 use futures::{Stream, StreamExt};
 use http_api::{
-    json::{JournalEntry, to_vec},
-    refusals::{CONTENT_TOO_LARGE, INVALID, UNAVAILABLE},
+    json::{Item, JournalEntry, to_vec},
+    refusals::{CONTENT_TOO_LARGE, INVALID, UNAVAILABLE, UPGRADE_REQUIRED},
     response::Refused,
 };
-use import_plan::{Choices, StoreFacts, Undo, record::Record};
+use import_plan::{Choices, Keys, Related, StoreFacts, Undo, record::Record, stored};
 use rustix::process::{Resource, Rlimit, setrlimit};
 use serde::{Deserialize, Serialize};
 use tokio::{
-    io::{AsyncReadExt, AsyncWriteExt},
+    io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader},
     process::{ChildStdin, ChildStdout, Command},
     time::timeout,
 };
@@ -52,6 +54,15 @@ const MAX_TIME: Duration = Duration::from_secs(60);
 const MAX_OUTPUT: usize = 96 << 20;
 /// The exit status of the child process if its input does not fit into its memory limit.
 const OUT_OF_MEMORY: u8 = 3;
+/// The first byte of a line in which the child process asks for items.
+const ASK: u8 = b'?';
+/// The line after the last page of a list.
+const END: &[u8] = b"null\n";
+
+/// The pages of a list, each a JSON array.
+pub(crate) trait Pages: Stream<Item = Result<Bytes, Refused>> {}
+
+impl<S: Stream<Item = Result<Bytes, Refused>>> Pages for S {}
 
 #[derive(Debug, Serialize, Deserialize)]
 struct Job {
@@ -62,12 +73,13 @@ struct Job {
     memory_bytes: u64,
 }
 
-/// Parses an item file in a child process, and returns the import preview as JSON. `pages` yields the store's items,
-/// one JSON array per page. Dropping the future kills the child.
-pub(crate) async fn read(
+/// Parses an item file in a child process, and returns the import preview as JSON. `journal` is only read for an undo
+/// file. `items` lists the store's items that match a query. Dropping the future kills the child.
+pub(crate) async fn read<P: Pages>(
     (file, query): (Bytes, Vec<(String, String)>),
     store: StoreFacts,
-    pages: impl Stream<Item = Result<Bytes, Refused>>,
+    journal: impl Pages,
+    items: impl Fn(ItemQuery) -> P,
 ) -> Result<Vec<u8>, Refused> {
     let memory_bytes = server_kit::memory::headroom().map_or(MAX_MEMORY, |left| MAX_MEMORY.min(left / 2));
     let is_undo = import_plan::record::Header::of(&file).is_some();
@@ -79,7 +91,14 @@ pub(crate) async fn read(
     let mut child = command.kill_on_drop(true).spawn().map_err(unavailable)?;
     let (input, output) = child.stdin.take().zip(child.stdout.take()).expect("both are pipes");
     let run = async {
-        let ((), preview) = tokio::try_join!(send_input(input, &job, file, pages), collect(output))?;
+        let mut input = Input(input);
+        input.write(&[&to_vec(&job), b"\n", &file]).await;
+        drop(file);
+        if is_undo {
+            input.write_pages(journal).await?;
+            input.write(&[END]).await;
+        }
+        let preview = converse(input, output, items).await?;
         match child.wait().await.map_err(unavailable)? {
             status if status.success() => Ok(preview),
             // A failed allocation aborts the child with a signal, except while it reads input, when it exits with
@@ -106,31 +125,61 @@ pub(crate) async fn read(
     timeout(MAX_TIME, run).await.map_err(late)?
 }
 
-/// Writes the job, the file and the store's items to the child process. Write errors are ignored: the child exits early
-/// if the file has errors, and its exit status reports any real failure.
-async fn send_input(
-    mut input: ChildStdin,
-    job: &Job,
-    file: Bytes,
-    pages: impl Stream<Item = Result<Bytes, Refused>>,
-) -> Result<(), Refused> {
-    let mut write = async |parts: &[&[u8]]| {
+/// The standard input of the child process. Write errors are ignored: the child exits early if the file has errors, and
+/// its exit status reports any real failure.
+struct Input(ChildStdin);
+
+impl Input {
+    /// Returns whether the child still reads.
+    async fn write(&mut self, parts: &[&[u8]]) -> bool {
         for part in parts {
-            input.write_all(part).await?;
+            if self.0.write_all(part).await.is_err() {
+                return false;
+            }
         }
-        io::Result::Ok(())
-    };
-    let mut is_open = write(&[&to_vec(job), b"\n", &file]).await.is_ok();
-    drop(file);
-    let mut pages = std::pin::pin!(pages);
-    while is_open && let Some(page) = pages.next().await {
-        is_open = write(&[&page?, b"\n"]).await.is_ok();
+        true
     }
-    let _ = write(&[b"null\n"]).await;
-    Ok(())
+
+    async fn write_pages(&mut self, pages: impl Pages) -> Result<(), Refused> {
+        let mut pages = std::pin::pin!(pages);
+        while let Some(page) = pages.next().await {
+            if !self.write(&[&page?, b"\n"]).await {
+                break;
+            }
+        }
+        Ok(())
+    }
 }
 
-async fn collect(output: ChildStdout) -> Result<Vec<u8>, Refused> {
+/// Answers the child's requests for items, and returns the rest of its output.
+async fn converse<P: Pages>(
+    mut input: Input,
+    output: ChildStdout,
+    items: impl Fn(ItemQuery) -> P,
+) -> Result<Vec<u8>, Refused> {
+    let mut output = BufReader::new(output);
+    let mut has_sent_all = false;
+    while output.fill_buf().await.map_err(unavailable)?.starts_with(&[ASK]) {
+        let mut line = Vec::new();
+        (&mut output).take(MAX_OUTPUT as u64).read_until(b'\n', &mut line).await.map_err(unavailable)?;
+        let mut query = ItemQuery::default();
+        // A line is cut off if the child has died, and its exit status says why.
+        let Ok(asked) = serde_json::from_slice(&line[1..]) else { break };
+        (query.lookup, query.with_kits) = asked;
+        if !has_sent_all {
+            match input.write_pages(items(query)).await {
+                Err(refused) if refused.problem().code == UPGRADE_REQUIRED.code => {
+                    // Replicas of the previous release have no lookup.
+                    const _: Gate = Gate::since(12);
+                    input.write_pages(items(ItemQuery::default())).await?;
+                    has_sent_all = true;
+                }
+                other => other?,
+            }
+        }
+        input.write(&[END]).await;
+    }
+    drop(input);
     let mut preview = Vec::new();
     if output.take(MAX_OUTPUT as u64 + 1).read_to_end(&mut preview).await.map_err(unavailable)? > MAX_OUTPUT {
         return Err(too_large(&format!("gives more than {} MiB of changes", MAX_OUTPUT >> 20)));
@@ -185,8 +234,11 @@ fn serve(mut input: impl BufRead) -> anyhow::Result<()> {
     let preview = if job.is_undo {
         import_plan::preview_undo(read_undo(&file, &mut input)?, job.store.currency())
     } else {
-        let pages = std::iter::from_fn(|| next_line(&mut input).map_err(|error| failure = Some(error)).ok()?);
-        import_plan::preview(&file[..], &choices, &job.store, pages)
+        import_plan::preview(&file[..], &choices, &job.store, |keys| {
+            let mut related = Related::to(keys, stored);
+            failure = ask_for(keys, &mut input, |page| related.add(page)).err();
+            related.finish()
+        })
     };
     failure.map_or(Ok(()), Err)?;
     let output = if preview.unread_revisions.is_empty() { to_vec(&preview) } else { to_vec(&preview.unread_revisions) };
@@ -202,10 +254,21 @@ fn read_undo(file: &[u8], input: &mut impl BufRead) -> anyhow::Result<Result<Und
     while let Some(entries) = next_line::<Option<Vec<JournalEntry>>>(input)? {
         undo.read_journal(&entries);
     }
-    while let Some(items) = next_line(input)? {
-        undo.read_items(items);
-    }
+    ask_for(&undo.keys(), input, |page| undo.read_items(page))?;
     Ok(Ok(undo))
+}
+
+/// Asks the front end for the items with these keys, and calls `take` with each page.
+fn ask_for(keys: &Keys, input: &mut impl BufRead, mut take: impl FnMut(Vec<Item>)) -> anyhow::Result<()> {
+    for some in keys.list.chunks(CHUNK) {
+        let mut output = io::stdout();
+        output.write_all(&[&[ASK][..], &to_vec(&(some, keys.with_kits)), b"\n"].concat())?;
+        output.flush()?;
+        while let Some(page) = next_line(input)? {
+            take(page);
+        }
+    }
+    Ok(())
 }
 
 fn next_line<T: serde::de::DeserializeOwned>(input: &mut impl BufRead) -> anyhow::Result<T> {

@@ -6,6 +6,7 @@
 mod attempt;
 mod client;
 mod hedge;
+mod pages;
 mod request;
 
 use std::{
@@ -24,6 +25,7 @@ use self::{
 pub use self::{
     attempt::{Answer, distrust},
     client::Client,
+    pages::Pages,
     request::{RequestError, StoreRequest, path_with},
 };
 use crate::{advice, failure::Failure, find::Cluster, output::note, problem::Problem};

@@ -52,8 +52,7 @@ impl Output {
 
     /// Prints `value` as one line of JSON.
     pub fn json(&mut self, value: &impl Serialize) -> Result<(), Failure> {
-        let text = serde_json::to_string(value).expect("structs of text and numbers are always JSON");
-        self.line(shown_json(&text))
+        self.bytes(json_line(value).as_bytes())
     }
 
     /// Prints a command's result: `value` if the format is JSON, and `text` otherwise.
@@ -84,6 +83,12 @@ impl Output {
     pub fn flush(&mut self) -> Result<(), Failure> {
         self.out.flush().map_err(|error| Failure::output(&error))
     }
+}
+
+/// Formats `value` as one line of JSON that cannot send commands to the terminal.
+pub fn json_line(value: &impl Serialize) -> String {
+    let text = serde_json::to_string(value).expect("structs of text and numbers are always JSON");
+    format!("{}\n", shown_lines(&shown_json(&text)))
 }
 
 /// Prints a warning on standard error, for something that can cost the user money. On a terminal, the label is

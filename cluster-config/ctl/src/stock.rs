@@ -1,6 +1,6 @@
 //! Reads items' held units and limits per customer.
 
-use http_api::json::{ItemPage, Stock};
+use http_api::json::Stock;
 use serde::de::DeserializeOwned;
 
 use crate::http::{Answer, RequestError, Store, StoreRequest};
@@ -17,11 +17,6 @@ pub async fn read(store: &Store, item_number: u64) -> Result<Option<Stock>, Requ
 pub async fn latest(store: &Store, item_number: u64) -> Result<Stock, RequestError> {
     let request = StoreRequest::get(format!("/v1/items/{item_number}/stock?read=linearizable"));
     parse(&store.send(&request).await?)
-}
-
-/// Sends a request for a page of items that has `stock=true`.
-pub async fn page(store: &Store, request: &StoreRequest) -> Result<ItemPage, RequestError> {
-    parse(&store.send(request).await?)
 }
 
 fn parse<T: DeserializeOwned>(answer: &Answer) -> Result<T, RequestError> {

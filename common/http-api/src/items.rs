@@ -4,6 +4,7 @@
 mod conditions;
 mod count;
 mod import;
+mod lookup;
 mod name;
 mod parse;
 mod profile;
@@ -22,6 +23,8 @@ pub use conditions::Conditions;
 pub use count::{parse_count, parse_counts};
 pub(crate) use import::keys_taken;
 pub use import::parse_import;
+pub(crate) use lookup::set_lookup;
+pub use lookup::{MAX_LOOKUPS, lookup_text};
 pub use name::{ItemName, no_such_item};
 pub use parse::{check_encoding, parse_change, parse_content_type, parse_if_match, parse_new_item, tags_match};
 pub use query::{ItemPage, MAX_SKUS, parse_list, parse_page};

@@ -6,6 +6,7 @@ mod batch_size;
 mod deliveries;
 mod inquiry;
 mod items;
+mod keys;
 mod moves;
 mod options;
 mod overview;
@@ -21,7 +22,8 @@ pub mod words;
 pub use batch_size::BatchSize;
 pub use deliveries::PastDeliveries;
 pub use inquiry::Inquiry;
-pub use items::{Keys, stored};
+pub use items::stored;
+pub use keys::{Keys, Related};
 pub use moves::MoveReader;
 pub use options::{
     Choices, PLACEHOLDER, parse_all_locations, parse_arrived, parse_blank_stock, parse_changed_items, parse_count_kind,

@@ -20,6 +20,8 @@ pub struct StoreFacts {
     pub currency: Option<String>,
     pub locations: Vec<Location>,
     pub position: StorePosition,
+    /// Whether the store has any item at all.
+    pub has_items: bool,
     /// The store's earlier deliveries. Empty unless the file is a delivery.
     pub deliveries: PastDeliveries,
     /// The moves since a count sheet's revisions. `None` until a first preview has named the `unread_revisions`.
@@ -91,10 +93,10 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Plans a chunk. `items` are those of the store's items that [`Keys`](crate::Keys) finds related to it, and
-    /// `has_items` says whether the store has any at all. Returns `None` once there is a question.
-    pub fn plan<'s>(&mut self, chunk: Entries, items: &'s [StoredItem], has_items: bool) -> Option<Planned<'s>> {
-        let planned = self.compare(chunk, items, has_items).map_err(|questions| self.ask(questions)).ok()?;
+    /// Plans a chunk. `items` are those of the store's items that [`Keys`](crate::Keys) finds related to it. Returns
+    /// `None` once there is a question.
+    pub fn plan<'s>(&mut self, chunk: Entries, items: &'s [StoredItem]) -> Option<Planned<'s>> {
+        let planned = self.compare(chunk, items).map_err(|questions| self.ask(questions)).ok()?;
         let Planned { plan, .. } = &planned;
         let report = &mut self.report;
         report.overview.add(plan);
@@ -111,15 +113,10 @@ impl<'a> Planner<'a> {
         self.questions.is_none().then_some(planned)
     }
 
-    fn compare<'s>(
-        &mut self,
-        mut chunk: Entries,
-        items: &'s [StoredItem],
-        has_items: bool,
-    ) -> Result<Planned<'s>, Faults> {
+    fn compare<'s>(&mut self, mut chunk: Entries, items: &'s [StoredItem]) -> Result<Planned<'s>, Faults> {
         let known = self.store.known_locations();
         let notes = &mut self.report.notes;
-        let main = if has_items { None } else { chunk.closed_main(&known) };
+        let main = if self.store.has_items { None } else { chunk.closed_main(&known) };
         let locations = if chunk.has_locations() { chunk.place_with(&known, main, notes)? } else { Vec::new() };
         locations.iter().for_each(|location| words::note_location(location, notes));
         let mut requests: Vec<_> = locations.iter().map(location_request).collect();

@@ -3,7 +3,7 @@
 use std::io::Cursor;
 
 use http_api::json::{
-    ImportPreview, Item, PreviewChoice, PreviewColumn, PreviewError, PreviewLine, PreviewParameter, PreviewQuestion,
+    ImportPreview, PreviewChoice, PreviewColumn, PreviewError, PreviewLine, PreviewParameter, PreviewQuestion,
     PreviewReading, PreviewSheet,
 };
 use item_files::{
@@ -17,20 +17,20 @@ use crate::{Choices, Inquiry, Keys, Planner, StoreFacts, Undo, shown_rows::MAX_S
 /// The maximum number of rows that a warning lists.
 const MAX_NAMED: usize = 20;
 
-/// Reads a file, and compares it with all items of a store, which `pages` yields. No page is consumed if the file
-/// cannot be read.
+/// Reads a file, and compares it with a store. `look_up` returns the store's items that have the file's keys, in the
+/// order of their numbers. It is called at most once.
 pub fn preview(
     file: &[u8],
     choices: &Choices,
     store: &StoreFacts,
-    pages: impl Iterator<Item = Vec<Item>>,
+    mut look_up: impl FnMut(&Keys) -> Vec<StoredItem>,
 ) -> ImportPreview {
     let mut inquiry = Inquiry::new(choices.clone());
-    let mut seen = Seen::default();
-    let mut pages = pages.fuse();
+    // Later readings of the file reuse the items.
+    let mut items = (!store.has_items).then(Vec::new);
     let mut read = || {
         let mut preview = ImportPreview::default();
-        let (outline, planned) = plan(file, &inquiry.choices, store, &mut pages, &mut seen, &mut preview);
+        let (outline, planned) = plan(file, &inquiry.choices, store, &mut look_up, &mut items, &mut preview);
         (planned.is_err_and(|faults| inquiry.presume(faults, outline.is_translated)), outline, preview)
     };
     // Only the first reading uses exactly the user's choices. Later readings assume answers, only to find further
@@ -61,7 +61,7 @@ pub fn preview(
     preview
 }
 
-/// The preview of an undo that has been told of the journal and of all items, or of the reason why there is none.
+/// The preview of an undo that has been told of the journal and of its items, or of the reason why there is none.
 pub fn preview_undo(undo: Result<Undo, String>, currency: Option<Currency>) -> ImportPreview {
     let mut preview = ImportPreview { format: Some("an undo file".to_owned()), ..ImportPreview::default() };
     let undo = match undo {
@@ -114,21 +114,13 @@ fn reading(outline: &Outline) -> PreviewReading {
     }
 }
 
-/// The relevant items from the store's pages, kept for later readings of the file, because the pages can be consumed
-/// only once.
-#[derive(Default)]
-struct Seen {
-    items: Vec<StoredItem>,
-    has_any: bool,
-}
-
 /// Reads and plans the file once, with `choices`.
 fn plan(
     file: &[u8],
     choices: &Choices,
     store: &StoreFacts,
-    mut pages: impl Iterator<Item = Vec<Item>>,
-    Seen { items, has_any }: &mut Seen,
+    mut look_up: impl FnMut(&Keys) -> Vec<StoredItem>,
+    items: &mut Option<Vec<StoredItem>>,
     preview: &mut ImportPreview,
 ) -> (Outline, Result<(), Faults>) {
     let locations = store.known_locations();
@@ -141,12 +133,8 @@ fn plan(
             Some(moves) => chunk.moves = moves.clone(),
             None => preview.unread_revisions = chunk.revisions(),
         }
-        let keys = Keys::of(&chunk.entries);
-        for page in &mut pages {
-            *has_any |= !page.is_empty();
-            items.extend(keys.related(page));
-        }
-        preview.requests.extend(planner.plan(chunk, items, *has_any).into_iter().flat_map(|planned| planned.requests));
+        let items = items.get_or_insert_with(|| look_up(&Keys::of(&chunk.entries)));
+        preview.requests.extend(planner.plan(chunk, items).into_iter().flat_map(|planned| planned.requests));
     }
     preview.summary = file.summary();
     let ItemFile { outline, mut notes, .. } = file;

@@ -12,13 +12,14 @@ mod stock;
 
 use std::collections::{BTreeMap, HashSet};
 
+use catalog_model::item_keys::ItemKey;
 use http_api::json::{Item, JournalEntry, PreviewRequest, PreviewRow};
 use item_files::{Plan, StoredItem};
 use money::Currency;
 
 use self::{added::AddedItems, fields::Edits, stock::StockChanges};
 use crate::{
-    Batch, ITEMS_PATH, Overview, item_requests,
+    Batch, ITEMS_PATH, Keys, Overview, item_requests,
     record::{Header, Outcome, Record},
     shown_rows::changed_row,
     stored,
@@ -38,7 +39,7 @@ pub struct Undo {
     /// The number of rows that were sent without an answer.
     unknown_rows: usize,
     ended_holds: u64,
-    /// The items that the import has touched, all kits, and the items that have a SKU which must go back.
+    /// The items that the import has touched, their kits, and the items that have a SKU which must go back.
     items: BTreeMap<u64, StoredItem>,
     /// The items with held units.
     held: HashSet<u64>,
@@ -133,7 +134,13 @@ impl Undo {
         }
     }
 
-    /// Takes a page of the store's items, with their stock.
+    /// The keys of the items that the plan needs. They are known once the journal has been read.
+    pub fn keys(&self) -> Keys {
+        let numbers = self.stock.numbers().chain(self.added.numbers()).map(ItemKey::Number);
+        Keys::new(self.edits.keys().chain(numbers), !self.added.is_empty())
+    }
+
+    /// Takes a page of the store's items, with their stock. Items that the plan does not need are ignored.
     pub fn read_items(&mut self, items: Vec<Item>) {
         for item in items {
             let number = item.item_number;

@@ -75,7 +75,7 @@ pub struct Plan<'a> {
 impl<'a> Plan<'a> {
     /// Plans the import of `file`. `store` must contain at least the items that share an item number, a source id or
     /// the [`loose_key`] of a SKU with an entry. It must also contain the items that the entries' codes mean and, if
-    /// the file has kits, their parts and all other kits.
+    /// the file has kits, their parts and the kits that contain any of those items.
     pub fn new(mut file: Entries, store: &'a [StoredItem]) -> Result<Self, Faults> {
         let index = keys::Index::of(store);
         let mut plan = Self { bad_rows: std::mem::take(&mut file.bad_rows), ..Self::default() };

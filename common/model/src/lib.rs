@@ -10,6 +10,7 @@ pub mod encoding;
 pub mod frame;
 #[cfg(test)]
 mod golden;
+pub mod item_keys;
 pub mod levels;
 pub mod outcomes;
 pub mod owners;

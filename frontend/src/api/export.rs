@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use catalog_model::v2::{Data, ItemQuery, ReadScope, SaleFilter, Shop};
+use catalog_model::v2::{ItemQuery, Shop};
 use futures::{StreamExt, TryStreamExt, stream};
 use http_api::{
-    backend::{Backend, ReadOptions, request::Call},
+    backend::request::Call,
     locations::{of_shop, parse_code},
     refusals::{BAD_REQUEST, no_such_location},
     response::{Handled, Refused},
@@ -15,7 +15,7 @@ use hyper::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use import_plan::{parse_decimal, stored};
 use item_files::{CountSheet, Currency, ExportColumns, For};
 
-use super::item_pages::{newest_entry, pages, read_shop, with_origin};
+use super::item_pages::{has_any, newest_entry, pages, read_shop, with_origin};
 use crate::{
     front::Front,
     reply::{self, CutShort},
@@ -45,6 +45,7 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
         None => (None, origin.revision),
     };
     let name = sheet.as_ref().map_or_else(|| "items".to_owned(), |sheet| format!("count-{}", sheet.location));
+    // The header depends on the items, but is sent before they are read.
     let balances = sheet.is_none()
         && (has_any(&front, origin.revision, |query| query.owed = true).await?
             || has_any(&front, origin.revision, |query| query.promised = true).await?);
@@ -56,7 +57,7 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
         Some(sheet) => sheet.write_header(&mut header, reader),
         None => columns.write_header(&mut header, reader),
     }
-    let mut pages = Box::pin(pages(front.clone(), min_revision, move |items| {
+    let mut pages = Box::pin(pages(front.clone(), ItemQuery::default(), min_revision, move |items| {
         let mut rows = Vec::new();
         items.into_iter().map(stored).for_each(|item| match &sheet {
             Some(sheet) => sheet.write_row(&mut rows, reader, &item),
@@ -72,19 +73,6 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
     reply::put(&mut response, CONTENT_DISPOSITION, &format!("attachment; filename=\"{name}.csv\""));
     response.headers_mut().extend(origin.cache_status.clone().map(|status| (reply::CACHE_STATUS, status)));
     Ok(with_origin(&front, origin, response))
-}
-
-/// Whether any item matches `filter`. The export needs to know this in advance, because the CSV header, which depends
-/// on it, is sent before the items are read.
-async fn has_any(front: &Front, min_revision: u64, filter: fn(&mut ItemQuery)) -> Result<bool, Refused> {
-    let mut query = ItemQuery::new(None, None, None, Some(1));
-    query.on_sale = SaleFilter::Any;
-    filter(&mut query);
-    let options = ReadOptions { linearizable: false, min_revision };
-    match front.read(ReadScope::Items(query), options, front.deadline()).await?.data {
-        Data::Items { items, .. } => Ok(!items.is_empty()),
-        _ => Err(Refused::unexpected_data()),
-    }
 }
 
 fn known_location(shop: &Shop, code: &str) -> Result<String, Refused> {

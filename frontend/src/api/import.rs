@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use catalog_model::v2::{ChangeCursor, ChangeQuery, Cursor, Data, JournalQuery, ReadScope};
-use futures::{Stream, StreamExt, stream};
+use futures::{Stream, stream};
 use http_api::{
     backend::{Backend, ReadOptions, request::Call},
     journal::{parse_query, read_page},
@@ -21,7 +21,7 @@ use import_plan::{
 use item_files::ShelfMoves;
 use tokio::time::{Instant, timeout};
 
-use super::item_pages::{newest_entry, pages, read_shop, with_origin};
+use super::item_pages::{has_any, newest_entry, pages, read_shop, with_origin};
 use crate::{file_reader, front::Front, reply};
 
 /// The maximum size of an uploaded item file, in bytes.
@@ -54,23 +54,24 @@ pub async fn preview(front: &Arc<Front>, mut call: Call) -> Handled {
     let changes = end_of_changes(front, None, origin.revision).await?.ok_or_else(Refused::unexpected_data)?;
     let (journal, _) = newest_entry(front, origin.revision).await?;
     let position = StorePosition { changes: changes.to_string(), journal: journal.to_string() };
-    let mut store = StoreFacts { currency, locations, position, deliveries, moves: None };
-    let items = || pages(front.clone(), origin.revision, |items| to_vec(&items));
+    let has_items = has_any(front, origin.revision, |_| {}).await?;
+    let mut store = StoreFacts { currency, locations, position, has_items, deliveries, moves: None };
+    let items = |query| pages(front.clone(), query, origin.revision, |items| to_vec(&items));
     if let Some(header) = Header::of(&file) {
         let preview = match own_history(front, &header.position, origin.revision).await? {
             Some(since) => {
-                let input = journal_pages(front.clone(), since, origin.revision).chain(items());
-                file_reader::read((file, query), store, input).await?
+                let journal = journal_pages(front.clone(), since, origin.revision);
+                file_reader::read((file, query), store, journal, items).await?
             }
             None => to_vec(&import_plan::preview_undo(Err(OTHER_HISTORY.to_owned()), None)),
         };
         return Ok(with_origin(front, origin, reply::json(StatusCode::OK, preview)));
     }
-    let mut preview = file_reader::read((file.clone(), query.clone()), store.clone(), items()).await?;
+    let mut preview = file_reader::read((file.clone(), query.clone()), store.clone(), stream::empty(), items).await?;
     // Only the child can find a count sheet's revisions, and only this process can read the journal.
     if let Ok(revisions) = serde_json::from_slice::<BTreeSet<Cursor>>(&preview) {
         store.moves = Some(moves(front, revisions, origin.revision).await?);
-        preview = file_reader::read((file, query), store, items()).await?;
+        preview = file_reader::read((file, query), store, stream::empty(), items).await?;
     }
     Ok(with_origin(front, origin, reply::json(StatusCode::OK, preview)))
 }
@@ -94,13 +95,13 @@ async fn own_history(front: &Front, position: &StorePosition, min_revision: u64)
     Ok(end_of_changes(front, Some(changes), min_revision).await?.map(|_| journal))
 }
 
-/// The journal after `since`, as a JSON array for each page, and then `null`.
+/// The journal after `since`, as a JSON array for each page.
 fn journal_pages(
     front: Arc<Front>,
     since: Cursor,
     min_revision: u64,
 ) -> impl Stream<Item = Result<Bytes, Refused>> + Send {
-    let pages = stream::try_unfold(Some(since), move |after| {
+    stream::try_unfold(Some(since), move |after| {
         let front = front.clone();
         async move {
             let Some(after) = after else { return Ok(None) };
@@ -113,8 +114,7 @@ fn journal_pages(
                 Box::new(move || to_vec(&page.entries.iter().map(JournalEntry::from).collect::<Vec<_>>()).into());
             Ok(Some((front.render(rows, front.deadline(), work).await?, next)))
         }
-    });
-    pages.chain(stream::iter([Ok(Bytes::from_static(b"null"))]))
+    })
 }
 
 /// Reads which shelves have moved since the `revisions` of a count sheet.

@@ -1,4 +1,4 @@
-//! Reads the shop's settings and then all items with their stock, for an import or an export.
+//! Reads the shop's settings and then items with their stock, for an import or an export.
 
 use std::sync::Arc;
 
@@ -32,14 +32,27 @@ pub fn with_origin(front: &Front, origin: Origin, mut response: reply::Reply) ->
     response
 }
 
-/// A stream of all items in pages, each serialized by `render`. Every page is read at `min_revision` or later. The
-/// stream ends at the first error.
+/// Whether any item matches `filter`, on sale or not.
+pub async fn has_any(front: &Front, min_revision: u64, filter: fn(&mut ItemQuery)) -> Result<bool, Refused> {
+    let mut query = ItemQuery::new(None, None, None, Some(1));
+    query.on_sale = SaleFilter::Any;
+    filter(&mut query);
+    let options = ReadOptions { linearizable: false, min_revision };
+    match front.read(ReadScope::Items(query), options, front.deadline()).await?.data {
+        Data::Items { items, .. } => Ok(!items.is_empty()),
+        _ => Err(Refused::unexpected_data()),
+    }
+}
+
+/// A stream of the items that match `first`, on sale or not, in pages that `render` serializes. Every page is read at
+/// `min_revision` or later. The stream ends at the first error.
 pub fn pages(
     front: Arc<Front>,
+    mut first: ItemQuery,
     min_revision: u64,
     render: impl Fn(Vec<Item>) -> Vec<u8> + Send + Sync + 'static,
 ) -> impl Stream<Item = Result<Bytes, Refused>> + Send {
-    let mut first = ItemQuery::new(None, None, None, Some(CHUNK as u32));
+    first.limit = Some(CHUNK as u32);
     first.with_stock = true;
     first.on_sale = SaleFilter::Any;
     let render = Arc::new(render);
@@ -49,7 +62,7 @@ pub fn pages(
         async move {
             let Some(mut query) = query else { return Ok(None) };
             let options = ReadOptions { linearizable: false, min_revision };
-            let read = front.read(ReadScope::Items(query.clone()), options, front.deadline()).await?;
+            let read = front.read(ReadScope::Items(query.clone()), options, front.deadline()).await?.ready()?;
             if front.is_replaced() {
                 return Err(Refused::new(&UNAVAILABLE, "the store was restored meanwhile: try again"));
             }

@@ -48,6 +48,10 @@ pub struct CatalogState {
     stock_events: Vec<StockEvent>,
     /// Whether every read needs a higher feature level than the store has.
     pub lacks_reads: bool,
+    /// Whether lists with `lookup` do, as at a replica of the previous release.
+    pub lacks_lookup: bool,
+    /// The number of items in all lists that were read.
+    pub items_read: usize,
     /// A write that is applied after the next read has selected its items, and whose revision that read then names.
     pub write_during_read: Option<Action>,
     /// While this is true, reads wait. They are answered from the state at which they arrived.
@@ -81,6 +85,8 @@ impl FakeCatalog {
             events: Vec::new(),
             stock_events: Vec::new(),
             lacks_reads: false,
+            lacks_lookup: false,
+            items_read: 0,
             write_during_read: None,
             hold_reads: false,
             stream: true,
@@ -330,7 +336,12 @@ impl CatalogState {
     }
 
     fn read(&mut self, view: &ReadScope) -> Vec<Response> {
-        let data = if self.lacks_reads { Data::UpgradeRequired } else { self.store.read(view) };
+        let is_lookup = matches!(view, ReadScope::Items(query) if query.lookup.is_some());
+        let is_lacking = self.lacks_reads || self.lacks_lookup && is_lookup;
+        let data = if is_lacking { Data::UpgradeRequired } else { self.store.read(view) };
+        if let Data::Items { items, .. } = &data {
+            self.items_read += items.len();
+        }
         if let Some(action) = self.write_during_read.take() {
             self.apply(vec![command(action)]);
         }

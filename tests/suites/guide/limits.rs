@@ -99,6 +99,7 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
             ["MAX_NAMED_TEXTS", "MAX_ATTRIBUTE_BYTES", "MAX_OPTION_BYTES"].map(|name| model("v2/profile", name)).into(),
         ),
         ("`sku`; `product`", ["MAX_SKUS", "MAX_PRODUCTS"].map(|name| value(API, "items/query", name)).into()),
+        ("`lookup`", vec![value(API, "items/lookup", "MAX_LOOKUPS")]),
         ("a search", vec![model("words", "MAX_QUERY"), model("words", "MAX_QUERY_WORDS")]),
         ("rows scanned", vec![value(RULES, "reports", "page")]),
         ("a page of holds", vec![value(RULES, "holds/page", "PAGE_BYTES")]),

@@ -1,9 +1,35 @@
-//! Looks up items for a search, and by a scanned or typed code.
+//! Looks up items for a search, by a scanned or typed code, and by the keys in a file.
 
-use catalog_model::{ItemNumber, barcodes, v2::SaleFilter};
+use std::collections::BTreeSet;
 
-use super::view::View;
+use catalog_model::{ItemNumber, barcodes, item_keys::ItemKey, v2::SaleFilter};
+
+use super::{profiles::Identifier, view::View};
 use crate::search::{Among, Described, Lookup};
+
+impl View {
+    /// The numbers that `keys` find. `with_kits` adds the kits that contain one of those, and the parts of those that
+    /// are kits.
+    pub(super) fn with_keys(&self, keys: &[ItemKey], with_kits: bool) -> BTreeSet<ItemNumber> {
+        let profiles = &self.profiles;
+        let find = |key: &ItemKey| match key {
+            ItemKey::Number(number) => vec![*number],
+            ItemKey::Sku(sku) => profiles.with_similar_sku(sku),
+            ItemKey::SourceId(id) => Vec::from_iter(profiles.find(Identifier::SourceId, &id.as_str().into())),
+            ItemKey::Barcode(code) => {
+                barcodes::wanted_keys(code).into_iter().flatten().flat_map(|key| profiles.with_key(key)).collect()
+            }
+        };
+        let mut numbers: BTreeSet<_> = keys.iter().flat_map(find).collect();
+        if with_kits {
+            for number in numbers.clone() {
+                numbers.extend(profiles.kits_with(number));
+                numbers.extend(self.parts(number).iter().map(|part| part.item_number));
+            }
+        }
+        numbers
+    }
+}
 
 impl Lookup for View {
     fn described(&self, item_number: ItemNumber) -> Option<Described<'_>> {

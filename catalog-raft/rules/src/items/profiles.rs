@@ -14,9 +14,11 @@ use std::sync::Arc;
 use catalog_model::{
     ItemNumber,
     barcodes::{Key, ProductNumber, product_numbers},
+    item_keys::loose_key,
     v2::Profile,
 };
 use imbl::OrdSet;
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::packed_profile::PackedProfile;
 use crate::dense_map::DenseMap;
@@ -51,6 +53,8 @@ pub(crate) struct Profiles {
     indexes: [DenseMap<(Arc<str>, ItemNumber), ()>; 4],
     /// The product numbers that the barcodes and SKUs spell, each with its item's number.
     product_numbers: DenseMap<(ProductNumber, ItemNumber), ()>,
+    /// The items that have an [`odd_sku_hash`], by that hash.
+    odd_skus: DenseMap<(u64, ItemNumber), ()>,
     /// The items whose sale has not opened yet and is not paused, ordered by opening time.
     openings: OrdSet<(u64, ItemNumber)>,
     /// Pairs of a part's item number and the number of a kit that contains the part.
@@ -93,6 +97,19 @@ impl Profiles {
                 from.map_while(|((other, item_number), ())| (*other == number).then_some(*item_number)).collect()
             }
         }
+    }
+
+    /// The items whose SKU has the same [`loose_key`] as `sku`. An item may be repeated.
+    pub fn with_similar_sku(&self, sku: &str) -> Vec<ItemNumber> {
+        let key = loose_key(sku);
+        let hash = xxh3_64(key.as_bytes());
+        let odd = self.odd_skus.iter_from(&(hash, 0));
+        let odd = odd.map_while(|((other, item_number), ())| (*other == hash).then_some(*item_number));
+        let usual = [key.clone(), key.to_uppercase()].map(|text| self.find(Identifier::Sku, &text.into()));
+        let is_similar = |item_number: &ItemNumber| {
+            self.get(*item_number).and_then(|profile| profile.sku.as_deref()).is_some_and(|own| loose_key(own) == key)
+        };
+        odd.chain(usual.into_iter().flatten()).filter(is_similar).collect()
     }
 
     /// The items whose sale is due to open at or before `time_ms`.
@@ -140,6 +157,12 @@ impl Profiles {
         for number in profile.iter().flat_map(|profile| numbers_of(profile)) {
             self.product_numbers.insert((number, item_number), ());
         }
+        if let Some(hash) = before.as_deref().and_then(odd_sku_hash) {
+            self.odd_skus.remove(&(hash, item_number));
+        }
+        if let Some(hash) = profile.as_deref().and_then(odd_sku_hash) {
+            self.odd_skus.insert((hash, item_number), ());
+        }
         for identifier in Identifier::ALL {
             let entry =
                 |profile: &Option<Arc<PackedProfile>>| Some((identifier.of(profile.as_ref()?)?.clone(), item_number));
@@ -165,4 +188,12 @@ impl Profiles {
 
 fn numbers_of(profile: &PackedProfile) -> Vec<ProductNumber> {
     product_numbers(profile.barcode.as_deref().into_iter().chain(profile.sku.as_deref()))
+}
+
+/// The hash of the [`loose_key`] of a SKU that has mixed case or surrounding spaces. Any other SKU is its key in lower
+/// or upper case, so the exact index finds it, and it takes no further memory.
+fn odd_sku_hash(profile: &PackedProfile) -> Option<u64> {
+    let sku = profile.sku.as_deref()?;
+    let key = loose_key(sku);
+    (sku != key && sku != key.to_uppercase()).then(|| xxh3_64(key.as_bytes()))
 }

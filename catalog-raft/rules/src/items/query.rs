@@ -129,8 +129,8 @@ impl View {
         })
     }
 
-    /// The item numbers above `after` that `query` selects by number, SKU, barcode or product. `None` if it has no such
-    /// filter.
+    /// The item numbers above `after` that `query` selects by number, SKU, barcode, product or key. `None` if it has no
+    /// such filter.
     fn named(&self, query: &ItemQuery, after: ItemNumber) -> Option<Box<dyn Iterator<Item = ItemNumber> + '_>> {
         let with_sku = |sku: &Arc<str>| self.profiles.find(Identifier::Sku, sku);
         let of_skus: Option<BTreeSet<_>> = query.skus.as_ref().map(|skus| skus.iter().filter_map(with_sku).collect());
@@ -139,7 +139,8 @@ impl View {
         let of_products: Option<BTreeSet<_>> =
             query.products.as_ref().map(|products| products.iter().flat_map(variants_of).collect());
         let of_barcode = query.barcode.as_ref().map(|code| BTreeSet::from_iter(self.with_code(code, Among::of(query))));
-        let sets = [numbers, of_skus, of_products, of_barcode].into_iter().flatten();
+        let of_keys = query.lookup.as_ref().map(|keys| self.with_keys(keys, query.with_kits));
+        let sets = [numbers, of_skus, of_products, of_barcode, of_keys].into_iter().flatten();
         if let Some(numbers) = sets.reduce(|one, other| &one & &other) {
             return Some(Box::new(numbers.into_iter().filter(move |number| *number > after)));
         }

@@ -2,14 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use futures::{StreamExt, stream};
 use http_api::json::{Item, ItemChange};
 use plain_text::first_of;
 use reqwest::Method;
 use serde::Serialize;
 
 use super::{
-    Tools,
+    Tools, change_batches,
     change_plan::ChangePlan,
     doubts::{self, Draft, Subject},
     effects, items, selection, waiting,
@@ -17,13 +16,11 @@ use super::{
 use crate::{
     cli::{Change, ItemRef, Withdraw},
     failure::Failure,
-    http::{Answer, Store, StoreRequest, path_with},
+    http::{Answer, StoreRequest, path_with},
     key::Key,
     output::{many, warn},
     prompt,
 };
-
-const CONCURRENT_READS: usize = 16;
 
 pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
     let key = args.key.get();
@@ -61,15 +58,13 @@ pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
     }
     check(&change, &key, &items)?;
     plan.confirm(tools, args.selection.yes).await?;
-    let places = if effects::concerns_customers(&change) { places_of(&tools.store, &items).await } else { 0 };
+    let concerned = if effects::concerns_customers(&change) { &items[..] } else { &[] };
+    let places = effects::places_of(&tools.store, concerned).await;
+    let left = change_batches::send(tools, &items, &change, &key).await?;
+    let changed = items.len();
     let draft = |number, key| draft_of_change(number, &change, key);
-    let changed = selection::send_each(tools, &items, &key, "changed", draft).await?.len();
-    let mut holds = 0;
-    // A kit always reports no held units, because they are counted under its parts. So any kit may have holds.
-    let may_be_held = |item: &Item| item.held > Some(0) || item.is_kit();
-    for item in items.iter().filter(|item| may_be_held(item) && effects::concerns_customers(&change)) {
-        holds += effects::holds(&tools.store, item.item_number).await;
-    }
+    selection::send_each(tools, &left, changed - left.len(), &key, "changed", draft).await?;
+    let holds = effects::holds_of(&tools.store, concerned).await;
     effects::tell_of_customers(&change, places, holds);
     effects::tell_of_kits(&change, &items);
     tools.out.json_or_line(&serde_json::json!({ "changed": changed }), format_args!("items changed: {changed}"))
@@ -106,11 +101,6 @@ async fn change_one(tools: &mut Tools, item: &ItemRef, change: &ItemChange, key:
 fn check(change: &ItemChange, key: &Key, items: &[Item]) -> Result<(), Failure> {
     let profile = change.profile();
     items.iter().try_for_each(|item| effects::check_opening(&profile, key, Some(item)))
-}
-
-async fn places_of(store: &Store, items: &[Item]) -> u64 {
-    let counts = stream::iter(items).map(|item| effects::places(store, item.item_number));
-    counts.buffer_unordered(CONCURRENT_READS).collect::<Vec<_>>().await.into_iter().sum()
 }
 
 /// How a withdrawal of items affects customers' holds, waiting-list entries and orders. Counts of 0 are omitted.
@@ -221,8 +211,8 @@ pub async fn withdraw(tools: &mut Tools, args: &Withdraw) -> Result<(), Failure>
         );
         prompt::require_consent(args.selection.yes, &question, &refusal)?;
         withdrawn.extend(items.iter().map(|item| item.item_number));
-        let places = places_of(&tools.store, &items).await;
-        (None, places, selection::send_each(tools, &items, &key, "withdrawn", draft).await?)
+        let places = effects::places_of(&tools.store, &items).await;
+        (None, places, selection::send_each(tools, &Vec::from_iter(&items), 0, &key, "withdrawn", draft).await?)
     };
     let customers = Customers::of(&answers, places, &withdrawn);
     let revision = answers.iter().filter_map(|answer| answer.revision).max();

@@ -1,6 +1,9 @@
 //! Reports the side effects of changing an item: on its waiting list, its holds, and the opening of its sale.
 
+use std::collections::{HashMap, HashSet};
+
 use catalog_model::v2::ProfilePatch;
+use futures::{StreamExt, stream};
 use http_api::{
     json::{HoldPage, Item, ItemChange, WaitingList},
     time::rfc3339,
@@ -9,10 +12,14 @@ use jiff::Timestamp;
 
 use crate::{
     failure::Failure,
-    http::{Store, StoreRequest, path_with},
+    http::{Pages, Store, StoreRequest},
     key::Key,
     output::{local_time, note, warn},
 };
+
+const CONCURRENT_READS: usize = 16;
+/// About how many reads of single items cost as much as one page of all holds.
+const READS_PER_PAGE: usize = 16;
 
 /// Returns the number of entries in an item's waiting list. Returns 0 if the read fails, because the number is only
 /// used in a note.
@@ -23,19 +30,53 @@ pub async fn places(store: &Store, item_number: u64) -> u64 {
 
 /// Returns the number of active holds that contain the item. If a read fails, returns the number counted so far.
 pub async fn holds(store: &Store, item_number: u64) -> u64 {
+    let mut pages = Pages::new("/v1/holds", [("item", &*item_number.to_string()), ("read", "linearizable")]);
     let mut count = 0;
-    let mut after = None;
-    loop {
-        let query =
-            [("item", item_number.to_string()), ("limit", "1000".to_owned()), ("read", "linearizable".to_owned())];
-        let request = StoreRequest::get(path_with("/v1/holds", query.into_iter().chain(after.map(|id| ("after", id)))));
-        let Ok(page) = store.read::<HoldPage>(request).await else { return count };
+    while let Ok(Some(page)) = pages.next::<HoldPage>(store).await {
         count += page.holds.len() as u64;
-        after = page.next;
-        if after.is_none() {
-            return count;
+    }
+    count
+}
+
+/// The sum of [`places`] over `items`.
+pub async fn places_of(store: &Store, items: &[Item]) -> u64 {
+    let awaited = counts_by_item(store, "waiting", items.len()).await;
+    let numbers = items.iter().map(|item| item.item_number);
+    let numbers = numbers.filter(|number| awaited.as_ref().is_none_or(|awaited| awaited.contains_key(number)));
+    sum(numbers.map(|number| places(store, number))).await
+}
+
+/// The sum of [`holds`] over `items`.
+pub async fn holds_of(store: &Store, items: &[Item]) -> u64 {
+    // A kit always reports no held units, because they are counted under its parts. So any kit may have holds.
+    let may_be_held = items.iter().filter(|item| item.held > Some(0) || item.is_kit());
+    let numbers: Vec<_> = may_be_held.map(|item| item.item_number).collect();
+    match counts_by_item(store, "held", numbers.len()).await {
+        Some(counts) => numbers.iter().filter_map(|number| counts.get(number)).sum(),
+        None => sum(numbers.into_iter().map(|number| holds(store, number))).await,
+    }
+}
+
+async fn sum(counts: impl Iterator<Item = impl Future<Output = u64>>) -> u64 {
+    stream::iter(counts).buffer_unordered(CONCURRENT_READS).collect::<Vec<_>>().await.into_iter().sum()
+}
+
+/// Counts for each item the store's holds in `state` that have it. Returns `None` if a read fails, or if the list is so
+/// long that reading about `items` items one by one is cheaper.
+async fn counts_by_item(store: &Store, state: &str, items: usize) -> Option<HashMap<u64, u64>> {
+    let mut pages = Pages::new("/v1/holds", [("state", state), ("read", "linearizable")]);
+    let mut counts = HashMap::new();
+    for _ in 0..items / READS_PER_PAGE {
+        for hold in pages.next::<HoldPage>(store).await.ok()??.holds {
+            let kits = hold.basket.iter().map(|line| line.item_number);
+            let numbers: HashSet<_> = hold.lines.iter().map(|line| line.item_number).chain(kits).collect();
+            numbers.into_iter().for_each(|number| *counts.entry(number).or_default() += 1);
+        }
+        if pages.is_complete() {
+            return Some(counts);
         }
     }
+    None
 }
 
 /// Whether `change` affects customers who hold the item or are on its waiting list.

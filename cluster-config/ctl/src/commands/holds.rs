@@ -149,16 +149,9 @@ pub async fn list(tools: &mut Tools, args: cli::Holds) -> Result<(), Failure> {
         ("item", tools.item_filter(args.item.as_ref()).await?.map(|number| number.to_string())),
         ("state", (args.state != "held").then_some(args.state)),
     ];
-    let mut listing = Listing::new(args.limit, TimeZone::system());
-    let mut after = args.after;
-    loop {
-        let page: HoldPage = tools.query("/v1/holds", listing.page_query(after, &filters)).await?;
-        listing.print(tools, &page.holds).await?;
-        after = page.next;
-        if after.is_none() || listing.is_full() {
-            return listing.finish(tools, "no holds");
-        }
-    }
+    let mut listing = Listing::new("/v1/holds", filters, args.after, args.limit, TimeZone::system());
+    listing.print(tools, |page: HoldPage| page.holds).await?;
+    listing.finish(tools, "no holds")
 }
 
 impl Listed<7> for Hold {

@@ -13,18 +13,19 @@ use tokio::time::timeout;
 use super::{
     Tools, body,
     doubts::{self, Draft, Subject},
-    effects, read_query, waiting,
+    effects,
+    listing::given,
+    read_query, waiting,
 };
 use crate::{
     cli::{Add, ItemRef, ListOptions},
     failure::Failure,
-    http::{Answer, StoreRequest, path_with},
+    http::{Answer, Pages, StoreRequest},
     key::Key,
     output::{figures, local_time, note, warn},
     stock,
 };
 
-pub const PAGE: u64 = 1000;
 /// How long `show` waits for an item's held units. Reading them needs a leader, and the item can be shown without them.
 const STOCK_TIMEOUT: Duration = Duration::from_secs(3);
 /// The columns of an item list. The title comes last, so that a long title does not shift the other columns.
@@ -76,28 +77,13 @@ pub async fn list(
     let mut columns = Columns::new(COLUMNS);
     let mut sku_columns = Columns::new(SKU_COLUMNS);
     let mut has_skus = false;
-    let mut after = options.after.map(|n| n.to_string());
-    let mut left = options.limit;
-    let mut revision = None;
+    let query = [("topic", topic), ("q", words), ("match", matching), ("sort", options.sort.clone())];
+    let query =
+        given(query.into_iter().chain(options.filter.query())).into_iter().chain(read_query(options.linearizable));
+    let after = options.after.map(|number| number.to_string());
+    let mut pages = Pages::new("/v1/items", query).after(after).at_most(options.limit).not_before(0);
     let mut count = 0;
-    loop {
-        let limit = left.map_or(PAGE, |left| left.min(PAGE));
-        let query = [
-            ("topic", topic.clone()),
-            ("q", words.clone()),
-            ("limit", Some(limit.to_string())),
-            ("after", after),
-            ("match", matching.clone()),
-            ("sort", options.sort.clone()),
-        ];
-        let query = query.into_iter().chain(options.filter.query()).filter_map(|(name, value)| Some((name, value?)));
-        let request = StoreRequest::get(path_with("/v1/items", query.chain(read_query(options.linearizable))));
-        let request = match revision {
-            Some(revision) => request.not_before(revision),
-            None => request,
-        };
-        let page: ItemPage = tools.store.read(request).await?;
-        revision.get_or_insert(page.revision);
+    while let Some(page) = pages.next::<ItemPage>(&tools.store).await? {
         count += page.items.len();
         if tools.out.is_json() {
             page.items.iter().try_for_each(|item| tools.out.json(item))?;
@@ -109,11 +95,6 @@ pub async fn list(
             } else {
                 columns.part(&page.items.iter().map(|item| row(item, prices)).collect::<Vec<_>>())
             })?;
-        }
-        left = left.map(|left| left.saturating_sub(page.items.len() as u64));
-        after = page.next;
-        if after.is_none() || left == Some(0) {
-            break;
         }
     }
     if count == 0 && !tools.out.is_json() {

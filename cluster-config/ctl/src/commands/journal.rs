@@ -33,30 +33,29 @@ pub async fn journal(tools: &mut Tools, args: &Journal) -> Result<(), Failure> {
         ("order", args.newest.then(|| "newest".to_owned())),
     ];
     filters.extend(args.period.filters()?);
-    let mut after = if args.after.as_deref() == Some("now") { newest_cursor(tools).await? } else { args.after.clone() };
-    let mut listing = Listing::new(args.limit, args.period.time_zone()?);
+    let after = if args.after.as_deref() == Some("now") { newest_cursor(tools).await? } else { args.after.clone() };
+    let mut listing = Listing::new("/v1/journal", filters, after, args.limit, args.period.time_zone()?);
+    // With `--item`, hide the lines of other items, so that the printed changes add up to the item's stock.
+    let only = item.filter(|_| !tools.out.is_json());
+    let entries = move |JournalPage { mut entries, .. }| {
+        if let Some(item) = only {
+            entries.iter_mut().for_each(|entry| entry.lines.retain(|line| line.item_number == item));
+        }
+        entries
+    };
     loop {
-        let page = tools.query("/v1/journal", listing.page_query(after.clone(), &filters)).await;
-        let JournalPage { mut entries, next, more, .. } = page.map_err(|failure| match (&failure, &after) {
+        let printed = listing.print(tools, entries).await;
+        printed.map_err(|failure| match (&failure, listing.pages.cursor()) {
             (Failure::Exit(Exit::Unavailable, _), Some(after)) => {
                 failure.and(format_args!("; continue with --after {after}"))
             }
             _ => failure,
         })?;
-        // With `--item`, hide the lines of other items, so that the printed changes add up to the item's stock.
-        if !tools.out.is_json()
-            && let Some(item) = item
-        {
-            entries.iter_mut().for_each(|entry| entry.lines.retain(|line| line.item_number == item));
-        }
-        listing.print(tools, &entries).await?;
-        if listing.is_full() || !(more || args.follow) {
+        if !args.follow || !listing.pages.is_complete() {
             return listing.finish(tools, "no entries");
         }
-        if !more {
-            sleep(POLL).await;
-        }
-        after = Some(next);
+        sleep(POLL).await;
+        listing.pages.resume();
     }
 }
 

@@ -9,18 +9,24 @@ use server_kit::table::{Align, Columns};
 use super::Tools;
 use crate::{
     failure::Failure,
-    http::{StoreRequest, path_with},
-    output::Format,
+    http::{Pages, StoreRequest, path_with},
+    output::{Format, json_line},
 };
 
-/// The number of records to request per page. It is small because each record may have a hundred lines.
-const PAGE: u64 = 200;
+/// The number of records in the first page. It is small because each record may have a hundred lines, and the link may
+/// be slow.
+const FIRST_PAGE: u32 = 200;
 
 /// Query parameters as names and values. A parameter whose value is `None` is not sent.
 pub type Query = Vec<(&'static str, Option<String>)>;
 
+/// The parameters of `query` that have a value.
+pub fn given(query: impl IntoIterator<Item = (&'static str, Option<String>)>) -> Vec<(&'static str, String)> {
+    query.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+}
+
 /// A record, such as an order, that can be listed as JSON, as CSV, or in a table of `N` columns.
-pub trait Listed<const N: usize>: Serialize {
+pub trait Listed<const N: usize>: Serialize + 'static {
     /// The headings and alignments of the table's columns.
     const COLUMNS: [(&'static str, Align); N];
     /// The comma-separated names of the CSV columns. Add new ones at the end, so that released columns keep their
@@ -35,68 +41,83 @@ pub trait Listed<const N: usize>: Serialize {
     fn csv_rows(&self, prices: Prices, day: Option<&str>) -> Vec<CsvRow>;
 }
 
+/// The text of a page, in the chosen format.
+enum Formatted<const N: usize> {
+    Json(String),
+    Csv(Vec<CsvRow>),
+    Table(Vec<[String; N]>),
+}
+
+impl<const N: usize> Formatted<N> {
+    fn of<T: Listed<N>>(records: &[T], format: Format, prices: Prices, zone: &TimeZone) -> Self {
+        let prices = |record: &T| prices.of_record(record.time_and_currency().1);
+        let csv_rows =
+            |record: &T| record.csv_rows(prices(record), day_of(record.time_and_currency().0, zone).as_deref());
+        let records = records.iter();
+        match format {
+            Format::Json => Self::Json(records.map(json_line).collect()),
+            Format::Csv => Self::Csv(records.flat_map(csv_rows).collect()),
+            Format::Table => Self::Table(records.flat_map(|record| record.table_rows(prices(record))).collect()),
+        }
+    }
+}
+
 /// The state of a list that is printed page by page.
 #[derive(Debug)]
 pub struct Listing<const N: usize> {
+    pub pages: Pages,
     /// The table's column widths so far. `None` until the first page is printed.
     columns: Option<Columns<'static, N>>,
-    count: u64,
-    limit: u64,
+    is_empty: bool,
     /// The time zone in which the CSV column `day` is calculated.
     zone: TimeZone,
 }
 
 impl<const N: usize> Listing<N> {
-    /// Starts a list of at most `limit` records.
-    pub fn new(limit: Option<u64>, zone: TimeZone) -> Self {
-        Self { columns: None, count: 0, limit: limit.unwrap_or(u64::MAX), zone }
+    /// Starts a list of at most `limit` records, from the cursor `after` on.
+    pub fn new(path: &'static str, filters: Query, after: Option<String>, limit: Option<u64>, zone: TimeZone) -> Self {
+        let pages = Pages::new(path, given(filters)).after(after).at_most(limit).growing_from(FIRST_PAGE);
+        Self { pages, columns: None, is_empty: true, zone }
     }
 
-    /// Whether the list has printed as many records as its limit allows.
-    pub fn is_full(&self) -> bool {
-        self.count >= self.limit
-    }
-
-    /// Returns the query parameters that request the page after the cursor `after`.
-    pub fn page_query(&self, after: Option<String>, filters: &Query) -> Query {
-        let limit = PAGE.min(self.limit - self.count).to_string();
-        [("limit", Some(limit)), ("after", after)].into_iter().chain(filters.iter().cloned()).collect()
-    }
-
-    pub async fn print<T: Listed<N>>(&mut self, tools: &mut Tools, records: &[T]) -> Result<(), Failure> {
-        if self.columns.is_none() && tools.out.format == Format::Csv {
-            tools.out.csv(CsvRow::header(T::CSV_HEADER))?;
-        }
-        let columns = self.columns.get_or_insert_with(|| Columns::new(T::COLUMNS));
-        self.count += records.len() as u64;
-        if !records.is_empty() {
-            let prices = tools.prices().await;
-            let mut records = records.iter();
-            let prices = |record: &T| prices.of_record(record.time_and_currency().1);
-            let csv_rows = |record: &T| {
-                record.csv_rows(prices(record), day_of(record.time_and_currency().0, &self.zone).as_deref())
-            };
-            match tools.out.format {
-                Format::Json => records.try_for_each(|record| tools.out.json(record))?,
-                Format::Csv => records.flat_map(csv_rows).try_for_each(|row| tools.out.csv(row))?,
-                Format::Table => {
-                    let rows: Vec<_> = records.flat_map(|record| record.table_rows(prices(record))).collect();
+    /// Prints all remaining pages. `records` takes the records out of a page.
+    pub async fn print<P: DeserializeOwned + 'static, T: Listed<N>>(
+        &mut self,
+        tools: &mut Tools,
+        records: impl Fn(P) -> Vec<T> + Copy + Send + 'static,
+    ) -> Result<(), Failure> {
+        let format = tools.out.format;
+        // If the list cannot be read, a note about the currency would only distract from that.
+        let prices = if self.pages.arrives(&tools.store).await { tools.prices().await } else { Prices::default() };
+        loop {
+            let zone = self.zone.clone();
+            let convert = move |page| Formatted::of(&records(page), format, prices, &zone);
+            let Some(page) = self.pages.next_as(&tools.store, convert).await? else { return Ok(()) };
+            if self.columns.is_none() && format == Format::Csv {
+                tools.out.csv(CsvRow::header(T::CSV_HEADER))?;
+            }
+            let columns = self.columns.get_or_insert_with(|| Columns::new(T::COLUMNS));
+            match page {
+                Formatted::Json(lines) => tools.out.bytes(lines.as_bytes())?,
+                Formatted::Csv(rows) => rows.into_iter().try_for_each(|row| tools.out.csv(row))?,
+                Formatted::Table(rows) if rows.is_empty() => {}
+                Formatted::Table(rows) => {
+                    self.is_empty = false;
                     tools.out.line(columns.part(&rows))?;
                 }
             }
+            tools.out.flush()?;
         }
-        tools.out.flush()
     }
 
     /// Ends the list. If the format is a table and there were no records, prints `if_empty`.
     pub fn finish(self, tools: &mut Tools, if_empty: &str) -> Result<(), Failure> {
-        if self.count == 0 && tools.out.format == Format::Table { tools.out.line(if_empty) } else { Ok(()) }
+        if self.is_empty && tools.out.format == Format::Table { tools.out.line(if_empty) } else { Ok(()) }
     }
 }
 
 impl Tools {
     pub(super) async fn query<T: DeserializeOwned>(&self, path: &str, query: Query) -> Result<T, Failure> {
-        let given = query.into_iter().filter_map(|(name, value)| Some((name, value?)));
-        self.store.read(StoreRequest::get(path_with(path, given))).await
+        self.store.read(StoreRequest::get(path_with(path, given(query)))).await
     }
 }

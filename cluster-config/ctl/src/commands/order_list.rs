@@ -32,16 +32,9 @@ pub async fn list(tools: &mut Tools, args: &Orders) -> Result<(), Failure> {
         ("unmatched", args.unmatched.then(|| "true".to_owned())),
     ];
     filters.extend(args.period.filters()?);
-    let mut listing = Listing::new(args.limit, args.period.time_zone()?);
-    let mut after = args.after.clone();
-    loop {
-        let page: OrderPage = tools.query("/v1/orders", listing.page_query(after, &filters)).await?;
-        listing.print(tools, &page.orders).await?;
-        after = page.next;
-        if after.is_none() || listing.is_full() {
-            return listing.finish(tools, "no orders");
-        }
-    }
+    let mut listing = Listing::new("/v1/orders", filters, args.after.clone(), args.limit, args.period.time_zone()?);
+    listing.print(tools, |page: OrderPage| page.orders).await?;
+    listing.finish(tools, "no orders")
 }
 
 impl Listed<5> for Order {

@@ -2,8 +2,10 @@
 
 use std::{collections::HashSet, io::Read};
 
+use catalog_model::item_keys::ItemKey;
 use futures::{StreamExt, stream};
 use http_api::json::Item;
+use import_plan::{Keys, stored};
 use item_files::{ItemFile, Options, Places, Pricing, find_items};
 use plain_text::shown;
 
@@ -61,27 +63,27 @@ pub async fn items(tools: &Tools, selection: &Selection) -> Result<Vec<Item>, Fa
         None => {}
     }
     let revision = facts::newest_revision(&tools.store).await?;
+    let key = |item: &ItemRef| match item {
+        ItemRef::Number(number) => ItemKey::Number(*number),
+        ItemRef::Sku(sku) => ItemKey::Sku(sku.clone()),
+    };
+    let keys = if entries.is_empty() { Keys::new(named.iter().map(key), false) } else { Keys::of(&entries) };
+    let mut items = listing::related(&tools.store, &keys, revision, |item| item).await?;
     let mut unknown = Vec::new();
     if !entries.is_empty()
         && let Some(source) = &source
     {
-        let related = facts::related_items(&tools.store, &entries, revision).await?;
+        let related: Vec<_> = items.iter().cloned().map(stored).collect();
         let (found, missing) = find_items(&entries, &related).map_err(|faults| wrong(&source.name, &places, faults))?;
         named = found.iter().map(|item| ItemRef::Number(item.item_number)).collect();
         unknown.extend(missing.into_iter().map(|(_, key)| key));
     }
     let mut wanted: HashSet<_> = named.iter().cloned().collect();
-    let mut items = Vec::new();
-    listing::each_page(&tools.store, revision, |page| {
-        // Use `|` instead of `||` so that both entries are removed: a list may name the same item by number and by SKU.
-        let is_wanted = |item: &Item| {
-            wanted.remove(&ItemRef::Number(item.item_number))
-                | item.sku.clone().is_some_and(|sku| wanted.remove(&ItemRef::Sku(sku)))
-        };
-        items.extend(page.into_iter().filter(is_wanted));
-        Ok(())
-    })
-    .await?;
+    // Use `|` instead of `||` so that both entries are removed: a list may name the same item by number and by SKU.
+    items.retain(|item| {
+        wanted.remove(&ItemRef::Number(item.item_number))
+            | item.sku.clone().is_some_and(|sku| wanted.remove(&ItemRef::Sku(sku)))
+    });
     unknown.extend(named.iter().filter(|item| wanted.remove(item)).map(ToString::to_string));
     let first: Vec<_> = unknown.iter().take(MAX_NAMED).map(|key| shown(key)).collect();
     let more = if unknown.len() > MAX_NAMED { ", ..." } else { "" };
@@ -120,10 +122,11 @@ pub fn preview(tools: &mut Tools, items: &[Item], verb: &str) -> Result<(), Fail
 
 /// Sends one request for each item, with an idempotency key derived from `key` and the item number. Continues after
 /// refusals, but stops if the store does not respond or denies access. At a terminal, it then asks about each unclear
-/// request, until a question gets no answer.
+/// request, until a question gets no answer. `earlier` is the number of other items that the command has dealt with.
 pub async fn send_each(
     tools: &mut Tools,
-    items: &[Item],
+    items: &[&Item],
+    earlier: usize,
     key: &Key,
     verb: &str,
     draft: impl Fn(u64, Key) -> Draft,
@@ -133,8 +136,8 @@ pub async fn send_each(
     let id = key::order_id(&key.text);
     let draft =
         |number: u64| draft(number, Key { text: format!("{id}.{number}"), is_given: key.is_given }).part_of(key);
-    let so_far = |done: usize| format!("; at least {done} of {} items are {verb}", items.len());
-    let send = |item: &Item| {
+    let so_far = |done: usize| format!("; at least {} of {} items are {verb}", earlier + done, earlier + items.len());
+    let send = |item: &&Item| {
         let number = item.item_number;
         let request = draft(number).request();
         async move { (number, store.send(&request).await) }
@@ -191,7 +194,7 @@ pub async fn send_each(
     let first = refusals[..refusals.len().min(MAX_NAMED)].concat();
     Err(Failure::refused(format_args!(
         "items {verb}: {}; refused: {}{first}\ncorrect the causes, and run this again for the refused items",
-        answers.len(),
+        earlier + answers.len(),
         refusals.len()
     )))
 }

@@ -123,11 +123,7 @@ async fn plan(store: &Store, record: &Record, most_rows: usize) -> Result<(UndoP
     if undo.needs_journal() {
         journal::each_page(store, &record.header.position.journal, |entries| undo.read_journal(entries)).await?;
     }
-    let take = |items| {
-        undo.read_items(items);
-        Ok(())
-    };
-    listing::each_page(store, revision, take).await?;
+    listing::each_page_with(store, &undo.keys(), revision, |items| undo.read_items(items)).await?;
     Ok((undo.plan(facts.currency(), most_rows), facts.currency()))
 }
 

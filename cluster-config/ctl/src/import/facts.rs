@@ -1,7 +1,7 @@
 //! Reads what a plan needs to know of the store: its settings, its place in its history, and the file's items.
 
 use http_api::json::{ChangePage, ItemPage, LocationList, Shop, StorePosition};
-use import_plan::{BATCH_ROWS, Keys, StoreFacts, record::OTHER_HISTORY};
+use import_plan::{Keys, StoreFacts, record::OTHER_HISTORY, stored};
 use item_files::{Entry, StoredItem};
 
 use super::{journal, listing};
@@ -10,16 +10,12 @@ use crate::{
     http::{Store, StoreRequest, path_with},
 };
 
-/// The most item numbers in one query.
-const MAX_NUMBERS: usize = 200;
-
 /// A store at the moment when planning begins.
 #[derive(Debug)]
 pub struct Snapshot {
     pub facts: StoreFacts,
     /// A revision that includes all writes acknowledged so far.
     pub revision: u64,
-    pub has_items: bool,
 }
 
 impl Snapshot {
@@ -33,13 +29,17 @@ impl Snapshot {
             store.read::<ItemPage>(at_least("/v1/items?limit=1&on_sale=any")),
         )?;
         let position = StorePosition { changes: changes.next, journal: cursor.to_string() };
-        let facts = StoreFacts { currency: shop.currency, locations, position, ..StoreFacts::default() };
-        Ok(Self { facts, revision, has_items: !items.items.is_empty() })
+        let has_items = !items.items.is_empty();
+        let facts = StoreFacts { currency: shop.currency, locations, position, has_items, ..StoreFacts::default() };
+        Ok(Self { facts, revision })
     }
 
     /// Reads the store's items that share a number, source id, SKU or barcode with any of `entries`.
     pub async fn related_items(&self, store: &Store, entries: &[Entry]) -> Result<Vec<StoredItem>, Failure> {
-        if self.has_items { related_items(store, entries, self.revision).await } else { Ok(Vec::new()) }
+        if !self.facts.has_items {
+            return Ok(Vec::new());
+        }
+        listing::related(store, &Keys::of(entries), self.revision, stored).await
     }
 }
 
@@ -55,38 +55,4 @@ pub async fn check_history(store: &Store, position: &StorePosition, next: &str) 
 /// Returns a revision that includes all writes acknowledged so far.
 pub async fn newest_revision(store: &Store) -> Result<u64, Failure> {
     Ok(store.read::<ItemPage>(StoreRequest::get("/v1/items?limit=1&read=linearizable")).await?.revision)
-}
-
-pub async fn related_items(store: &Store, entries: &[Entry], revision: u64) -> Result<Vec<StoredItem>, Failure> {
-    let keys = Keys::of(entries);
-    let mut related = Vec::new();
-    let Some(numbers) = keys.only_numbers() else {
-        let keep = |items| {
-            related.extend(keys.related(items));
-            Ok(())
-        };
-        listing::each_page(store, revision, keep).await?;
-        return Ok(related);
-    };
-    // Read dense numbers as pages, and sparse ones by name, so that the work does not grow with the store.
-    let mut rest = &numbers[..];
-    while let Some(first) = rest.first() {
-        let named = &rest[..rest.len().min(MAX_NUMBERS)];
-        let is_dense = named.len() == MAX_NUMBERS && named[MAX_NUMBERS - 1] - first < BATCH_ROWS as u64;
-        let filter = if is_dense {
-            format!("after={}&limit={BATCH_ROWS}", first - 1)
-        } else {
-            format!("numbers={}", Vec::from_iter(named.iter().map(u64::to_string)).join(","))
-        };
-        let request = StoreRequest::get(format!("/v1/items?stock=true&on_sale=any&{filter}")).not_before(revision);
-        let page: ItemPage = store.read(request).await?;
-        let read = match page.items.last() {
-            _ if !is_dense => named.len(),
-            Some(last) if page.next.is_some() => rest.partition_point(|number| *number <= last.item_number),
-            _ => rest.len(),
-        };
-        rest = &rest[read..];
-        related.extend(keys.related(page.items));
-    }
-    Ok(related)
 }

@@ -10,30 +10,30 @@ use item_files::ShelfMoves;
 
 use crate::{
     failure::Failure,
-    http::{Store, StoreRequest, path_with},
+    http::{Pages, Store, StoreRequest},
     output::spinner,
 };
 
 /// The most journal pages of price changes to read. An exported file is rarely older than that many changes.
 const MAX_PRICE_PAGES: usize = 10;
 
-/// Builds the request for a page of journal entries of these `kinds`, newest first.
-fn request(kinds: &str, after: Option<String>, min_revision: u64) -> StoreRequest {
-    let query = [("kind", kinds), ("order", "newest"), ("limit", "1000")].map(|(name, value)| (name, value.to_owned()));
-    let path = path_with("/v1/journal", query.into_iter().chain(after.map(|after| ("after", after))));
-    StoreRequest::get(path).not_before(min_revision)
+/// The journal's entries of these `kinds`, newest first.
+fn newest(kinds: &str, min_revision: u64) -> Pages {
+    Pages::new("/v1/journal", [("kind", kinds), ("order", "newest")]).not_before(min_revision)
+}
+
+/// The journal's entries after `cursor`, up to the present.
+fn since(cursor: String) -> Pages {
+    Pages::new("/v1/journal", [("read", "linearizable")]).after(Some(cursor))
 }
 
 pub async fn deliveries(store: &Store, min_revision: u64) -> Result<PastDeliveries, Failure> {
     let mut past = PastDeliveries::default();
-    let mut after = None;
-    loop {
-        let page: JournalPage = store.read(request(PastDeliveries::KINDS, after, min_revision)).await?;
-        if !past.add(&page.entries, page.more) {
-            return Ok(past);
-        }
-        after = Some(page.next);
-    }
+    let mut pages = newest(PastDeliveries::KINDS, min_revision);
+    while let Some(page) = pages.next::<JournalPage>(store).await?
+        && past.add(&page.entries, page.more)
+    {}
+    Ok(past)
 }
 
 /// Returns the cursor of the journal's newest entry, and the revision at which it was read.
@@ -46,47 +46,35 @@ pub async fn newest_entry(store: &Store) -> Result<(Cursor, u64), Failure> {
 /// Reads which shelves have moved since the `revisions` of a count sheet.
 pub async fn moves(store: &Store, revisions: BTreeSet<Cursor>) -> Result<ShelfMoves, Failure> {
     let Some((mut reader, oldest)) = MoveReader::since(revisions) else { return Ok(ShelfMoves::default()) };
-    let mut after = oldest.to_string();
-    loop {
-        let request = StoreRequest::get(format!("/v1/journal?limit=1000&read=linearizable&after={after}"));
-        let page = store.read_unless::<JournalPage>(request, |problem| problem.code == "cursor-gone").await?;
-        let Some(page) = page else { return Ok(ShelfMoves::default()) };
+    let mut pages = since(oldest.to_string()).unless(|problem| problem.code == "cursor-gone");
+    while let Some(page) = pages.next::<JournalPage>(store).await? {
         if !reader.add(&page.entries, page.more) {
             return Ok(reader.finish());
         }
-        after = page.next;
     }
+    Ok(ShelfMoves::default())
 }
 
-/// Calls `take` with each page of the journal after the cursor `since`.
-pub async fn each_page(store: &Store, since: &str, mut take: impl FnMut(&[JournalEntry])) -> Result<(), Failure> {
+/// Calls `take` with each page of the journal after `cursor`.
+pub async fn each_page(store: &Store, cursor: &str, mut take: impl FnMut(&[JournalEntry])) -> Result<(), Failure> {
     let progress = spinner("journal entries");
-    let mut after = since.to_owned();
-    loop {
-        let query = [("limit", "1000".to_owned()), ("read", "linearizable".to_owned()), ("after", after)];
-        let page: JournalPage = store.read(StoreRequest::get(path_with("/v1/journal", query))).await?;
+    let mut pages = since(cursor.to_owned());
+    while let Some(page) = pages.next::<JournalPage>(store).await? {
         progress.inc(page.entries.len() as u64);
         take(&page.entries);
-        if !page.more {
-            progress.finish_and_clear();
-            return Ok(());
-        }
-        after = page.next;
     }
+    progress.finish_and_clear();
+    Ok(())
 }
 
 /// Reads pairs of an item number and one of the item's earlier prices.
 pub async fn former_prices(store: &Store, min_revision: u64) -> Result<HashSet<(u64, u64)>, Failure> {
     let mut prices = HashSet::new();
-    let mut after = None;
+    let mut pages = newest("price", min_revision);
     for _ in 0..MAX_PRICE_PAGES {
-        let page: JournalPage = store.read(request("price", after, min_revision)).await?;
+        let Some(page) = pages.next::<JournalPage>(store).await? else { break };
         let lines = page.entries.iter().flat_map(|entry| &entry.lines);
         prices.extend(lines.filter_map(|line| Some((line.item_number, line.previous_unit_cost?))));
-        if !page.more {
-            break;
-        }
-        after = Some(page.next);
     }
     Ok(prices)
 }

@@ -1,14 +1,28 @@
-//! Reads all items of a store, on sale or not, for an export or a comparison.
+//! Reads the items of a store with their stock, on sale or not: all of them, or those that a plan needs.
 
-use http_api::json::{Item, ItemPage};
+use catalog_model::levels::Gate;
+use futures::{StreamExt, TryStreamExt, stream};
+use http_api::{
+    items::{MAX_LOOKUPS, lookup_text},
+    json::{Item, ItemPage},
+};
+use import_plan::{Keys, Related};
 
 use crate::{
-    commands::items::PAGE,
     failure::Failure,
-    http::{Store, StoreRequest, path_with},
+    http::{Pages, Store, StoreRequest},
     output::spinner,
-    stock,
+    problem::Problem,
 };
+
+const CONCURRENT_LOOKUPS: usize = 8;
+/// The most bytes of keys in one URL. Proxies often refuse a request line of more than 8 KiB.
+const LOOKUP_BYTES: usize = 7000;
+
+fn pages(filters: impl IntoIterator<Item = (&'static str, String)>, min_revision: u64) -> Pages {
+    let all = [("stock", "true".to_owned()), ("on_sale", "any".to_owned())];
+    Pages::new("/v1/items", all.into_iter().chain(filters)).not_before(min_revision)
+}
 
 /// Calls `take` with each page of items, at least once. Returns the revision of the first page; no later page is older.
 pub async fn each_page(
@@ -17,22 +31,88 @@ pub async fn each_page(
     mut take: impl FnMut(Vec<Item>) -> Result<(), Failure>,
 ) -> Result<u64, Failure> {
     let progress = spinner("items");
-    let mut page = read_page(store, None, min_revision).await?;
-    let revision = page.revision;
-    loop {
+    let mut pages = pages([], min_revision);
+    let mut revision = None;
+    while let Some(page) = pages.next::<ItemPage>(store).await? {
+        revision.get_or_insert(page.revision);
         progress.inc(page.items.len() as u64);
         take(page.items)?;
-        let Some(after) = page.next else { break };
-        page = read_page(store, Some(after), revision).await?;
     }
     progress.finish_and_clear();
-    Ok(revision)
+    Ok(revision.unwrap_or(min_revision))
 }
 
-/// Reads a page of items, including their held units and limits per customer.
-async fn read_page(store: &Store, after: Option<String>, min_revision: u64) -> Result<ItemPage, Failure> {
-    let query = [("limit", PAGE.to_string())].into_iter().chain(after.map(|after| ("after", after)));
-    let path = path_with("/v1/items", query);
-    let request = StoreRequest::get(format!("{path}&stock=true&on_sale=any")).not_before(min_revision);
-    stock::page(store, &request).await.map_err(|error| store.failed(error, None))
+/// Returns what `convert` makes of the items that have one of the `keys`, in the order of their numbers.
+pub async fn related<T>(store: &Store, keys: &Keys, revision: u64, convert: fn(Item) -> T) -> Result<Vec<T>, Failure> {
+    let mut related = Related::to(keys, convert);
+    each_page_with(store, keys, revision, |page| related.add(page)).await?;
+    Ok(related.finish())
+}
+
+/// Calls `take` with pages that have all items that `keys` ask for. The pages may repeat items, and have others too.
+pub async fn each_page_with(
+    store: &Store,
+    keys: &Keys,
+    min_revision: u64,
+    mut take: impl FnMut(Vec<Item>),
+) -> Result<(), Failure> {
+    let lookups = lookups(keys);
+    if lookups.len() <= CONCURRENT_LOOKUPS || may_have_more_items(store, keys.list.len()).await? {
+        let results = stream::iter(lookups).map(|filters| look_up(store, filters, min_revision));
+        let mut results = results.buffered(CONCURRENT_LOOKUPS);
+        loop {
+            match results.try_next().await? {
+                Some(Some(items)) => take(items),
+                Some(None) => break,
+                None => return Ok(()),
+            }
+        }
+    }
+    let take = |items| {
+        take(items);
+        Ok(())
+    };
+    each_page(store, min_revision, take).await.map(drop)
+}
+
+/// Splits the keys into the filters of several requests.
+fn lookups(keys: &Keys) -> Vec<Vec<(&'static str, String)>> {
+    let mut lookups = Vec::<Vec<_>>::new();
+    let mut bytes = 0;
+    for text in keys.list.iter().map(lookup_text) {
+        let length = "&lookup=".len() + form_urlencoded::byte_serialize(text.as_bytes()).map(str::len).sum::<usize>();
+        bytes += length;
+        match lookups.last_mut().filter(|last| last.len() < MAX_LOOKUPS && bytes <= LOOKUP_BYTES) {
+            Some(last) => last.push(("lookup", text)),
+            None => {
+                lookups.push(vec![("lookup", text)]);
+                bytes = length;
+            }
+        }
+    }
+    lookups.iter_mut().for_each(|filters| filters.extend(keys.with_kits.then(|| ("with_kits", "true".to_owned()))));
+    lookups
+}
+
+/// Whether the store may have more than `count` items. If not, reading them all is cheaper than `count` lookups.
+async fn may_have_more_items(store: &Store, count: usize) -> Result<bool, Failure> {
+    let request = StoreRequest::get(format!("/v1/items?limit=1&on_sale=any&after={count}"));
+    Ok(!store.read::<ItemPage>(request).await?.items.is_empty())
+}
+
+/// Returns `None` if the store cannot look keys up.
+async fn look_up(
+    store: &Store,
+    filters: Vec<(&'static str, String)>,
+    min_revision: u64,
+) -> Result<Option<Vec<Item>>, Failure> {
+    // Front ends and replicas of the previous release do not know the parameter.
+    const _: Gate = Gate::since(12);
+    let is_unknown = |problem: &Problem| matches!(&*problem.code, "bad-request" | "upgrade-required");
+    let mut pages = pages(filters, min_revision).unless(is_unknown);
+    let mut items = Vec::new();
+    while let Some(page) = pages.next::<ItemPage>(store).await? {
+        items.extend(page.items);
+    }
+    Ok((!pages.was_refused()).then_some(items))
 }

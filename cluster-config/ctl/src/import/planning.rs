@@ -147,7 +147,7 @@ async fn plan(
             chunk.former_prices = former_prices.clone().unwrap_or_default();
         }
         chunk.moves = journal::moves(store, chunk.revisions()).await?;
-        let Some(planned) = planner.plan(chunk, &items, snapshot.has_items) else { continue };
+        let Some(planned) = planner.plan(chunk, &items) else { continue };
         rows += planned.requests.iter().map(|request| request.lines.len().max(1) as u64).sum::<u64>();
         write(&mut kept, &planned, keep, currency).map_err(not_kept)?;
     }

@@ -64,6 +64,10 @@ pub struct StoreState {
     pub is_out_of_time: bool,
     /// Whether reads of the shop's settings say that the store is closed.
     pub says_closed: bool,
+    /// Whether `lookup` is refused, as by the previous release.
+    pub lacks_lookup: bool,
+    /// The number of items in all lists that were read.
+    pub items_read: usize,
     store: MemoryStore,
     /// Mixed into the ids of commands. After it changes, the catalogue recognizes no earlier key.
     key_epoch: u128,
@@ -210,9 +214,14 @@ impl Backend for Shared {
     }
 
     fn read(&self, scope: ReadScope, _: ReadOptions, _: Instant) -> BoxFuture<'_, Result<Read, Refusal>> {
-        let store = &self.lock().store;
-        let origin = Origin { revision: store.catalogue().applied(), replica: 1, cache_status: None };
-        Box::pin(ready(Ok(Read { data: store.read(&scope), origin })))
+        let mut state = self.lock();
+        let origin = Origin { revision: state.store.catalogue().applied(), replica: 1, cache_status: None };
+        let is_lacking = state.lacks_lookup && matches!(&scope, ReadScope::Items(query) if query.lookup.is_some());
+        let data = if is_lacking { Data::UpgradeRequired } else { state.store.read(&scope) };
+        if let Data::Items { items, .. } = &data {
+            state.items_read += items.len();
+        }
+        Box::pin(ready(Ok(Read { data, origin })))
     }
 
     fn local(self: Arc<Self>, _: LocalEndpoint, _: Call) -> BoxFuture<'static, Handled> {

@@ -18,6 +18,7 @@ mod exports;
 mod fake_store;
 mod imports;
 mod kits;
+mod lookups;
 mod order_states;
 mod prices;
 mod questions;
@@ -32,6 +33,7 @@ mod selling;
 mod skus;
 mod usage;
 mod watching;
+mod work;
 
 use std::{
     io::Write,

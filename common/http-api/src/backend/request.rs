@@ -123,7 +123,8 @@ impl Call {
                 let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
                 return Err(bad_request(format!("there is no argument {name:?} here; known are: {known}")));
             }
-            let may_repeat = server == Server::Replica || ["sku", "product", "column"].contains(&name.as_str());
+            let may_repeat =
+                server == Server::Replica || ["sku", "product", "lookup", "column"].contains(&name.as_str());
             if !may_repeat && self.query[..index].iter().any(|(earlier, _)| earlier == name) {
                 return Err(bad_request(format!("duplicate parameter {name}: give it only once")));
             }

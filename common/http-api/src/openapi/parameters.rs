@@ -11,8 +11,9 @@ use utoipa::{
 };
 
 use crate::{
-    items::{MAX_PAGE, MAX_PRODUCTS, MAX_SKUS},
+    items::{MAX_LOOKUPS, MAX_PAGE, MAX_PRODUCTS, MAX_SKUS},
     json::schema::{integer, one_of, string},
+    page::MAX_REPORT_PAGE,
 };
 
 macro_rules! parameters {
@@ -106,6 +107,12 @@ parameters! {
     /// Only the variants of these products. Repeat the parameter for up to 200 products. Pages for several products are
     /// not cached.
     Product = Query("product", ArrayBuilder::new().items(named("Identifier")).max_items(Some(MAX_PRODUCTS)));
+    /// Only the items that any of these keys may mean: an item number, `source_id:` and an id, `sku:` and a SKU in any
+    /// case, or `barcode:` and a code in any spelling. Repeat the parameter for up to 500 keys. Such pages are not
+    /// cached.
+    Lookup = Query("lookup", ArrayBuilder::new().items(string()).max_items(Some(MAX_LOOKUPS)));
+    /// `true` makes `lookup` also find the kits that contain one of its items, and the parts of its kits.
+    WithKits = Query("with_kits", flag());
     /// Only the items with these numbers: up to 1,000, separated by commas. Without `limit`, all matches are returned
     /// in one page, read at one revision.
     Numbers = Query("numbers", string().pattern(Some("^[1-9][0-9]*(,[1-9][0-9]*)*$")));
@@ -147,6 +154,8 @@ parameters! {
     /// The size of the page; 100 if it is left out.
     // Generated clients would always send a `default`, also where no limit applies.
     Limit = Query("limit", integer(1).format(Some(SchemaFormat::KnownFormat(KnownFormat::Int32))).maximum(Some(MAX_PAGE)));
+    /// The most rows that the page may have; 100 if it is left out. Long pages are much faster, but may end early.
+    ReportLimit = Query("limit", integer(1).format(Some(SchemaFormat::KnownFormat(KnownFormat::Int32))).maximum(Some(MAX_REPORT_PAGE)));
     /// The `next` of the previous page. Without `sort`, this is an item number, and only higher numbers are listed.
     AfterItem = Query("after", number_or_cursor());
     /// The `next` of the previous page. Use the same `order` as for that page.

@@ -46,7 +46,7 @@ pub(super) fn routes() -> Vec<Route> {
     get, path = "/v1/items", operation_id = "listItems", tag = "items",
     params(
         Topic, Search, Limit, AfterItem, Consistency, MinRevision, WithStock, Sku, Barcode, Product, Numbers, OnSale,
-        MaxQuantity, StockAt, WithAttributes, Matching, SortItems, InStock, Owing, Promising,
+        MaxQuantity, StockAt, WithAttributes, Matching, SortItems, InStock, Owing, Promising, Lookup, WithKits,
     ),
     responses((status = 200, description = "The page.", body = ItemPage)),
 )]
@@ -54,10 +54,11 @@ async fn list(call: Call) -> Handled {
     let with_stock = call.flag("stock")?;
     let mut query = parse_query(&call)?;
     query.with_stock = with_stock;
+    items::set_lookup(&mut query, &call.query_all("lookup"), call.flag("with_kits")?)?;
     if let Some(code) = call.query("location") {
         return at_location::list(&call, query, code).await;
     }
-    let is_cached = !query.owed && !query.promised && query.products.is_none();
+    let is_cached = !query.owed && !query.promised && query.products.is_none() && query.lookup.is_none();
     let scope = ReadScope::Items(query.clone());
     if is_cached && let Some(cached) = call.backend.cached(&scope, call.read_options()?, call.deadline()) {
         return cached.await;

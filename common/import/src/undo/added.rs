@@ -64,6 +64,10 @@ impl AddedItems {
         self.revisions.is_empty()
     }
 
+    pub fn numbers(&self) -> impl Iterator<Item = u64> {
+        self.found.keys().copied()
+    }
+
     pub fn has(&self, item_number: u64) -> bool {
         self.found.contains_key(&item_number)
     }

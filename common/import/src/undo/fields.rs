@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use catalog_model::item_keys::ItemKey;
 use http_api::json::{Item, ItemValues};
 use item_files::{Plan, StoredItem};
 use serde::{Deserialize, de::Error};
@@ -85,6 +86,10 @@ impl Edits {
             edit.after.extend(after);
         }
         Ok(())
+    }
+
+    pub fn keys(&self) -> impl Iterator<Item = ItemKey> {
+        self.items.keys().copied().map(ItemKey::Number).chain(self.former_skus.iter().cloned().map(ItemKey::Sku))
     }
 
     pub fn concerns(&self, item: &Item) -> bool {

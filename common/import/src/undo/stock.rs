@@ -64,6 +64,10 @@ impl StockChanges {
         self.items.is_empty()
     }
 
+    pub fn numbers(&self) -> impl Iterator<Item = u64> {
+        self.items.keys().copied()
+    }
+
     pub fn has(&self, item_number: u64) -> bool {
         self.items.contains_key(&item_number)
     }

@@ -10,7 +10,7 @@ pub fn read(file: impl AsRef<[u8]>, query: &str) -> ImportPreview {
     let query: Vec<_> =
         query.split('&').filter_map(|pair| pair.split_once('=')).map(|(a, b)| (a.into(), b.into())).collect();
     let store = StoreFacts { currency: Some("EUR".into()), ..StoreFacts::default() };
-    preview(file.as_ref(), &Choices::parse(&query).unwrap(), &store, std::iter::empty())
+    preview(file.as_ref(), &Choices::parse(&query).unwrap(), &store, |_| Vec::new())
 }
 
 /// The first answer of each question, with `*` behind a suggested one.

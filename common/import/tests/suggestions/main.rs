@@ -172,7 +172,7 @@ fn import(
 ) -> Option<ImportPreview> {
     let (store, mut query) = (StoreFacts { currency: Some("EUR".into()), ..StoreFacts::default() }, Vec::new());
     for _ in 0..5 {
-        let read = preview(table.text.as_bytes(), &Choices::parse(&query).unwrap(), &store, std::iter::empty());
+        let read = preview(table.text.as_bytes(), &Choices::parse(&query).unwrap(), &store, |_| Vec::new());
         let corrections = corrections(&read, known);
         if !corrections.is_empty() {
             query.extend(corrections);

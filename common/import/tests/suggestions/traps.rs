@@ -156,10 +156,10 @@ impl Table {
         let store = StoreFacts { currency: Some("EUR".into()), ..StoreFacts::default() };
         let mut query = Vec::new();
         let title = self.columns.iter().find(|(field, ..)| *field == "title").unwrap().1;
-        let first = preview(&file, &Choices::parse(&query).unwrap(), &store, std::iter::empty());
+        let first = preview(&file, &Choices::parse(&query).unwrap(), &store, |_| Vec::new());
         query.extend(corrections(&first, &[format!("title={title}")]));
         for round in 0..5 {
-            let read = preview(&file, &Choices::parse(&query).unwrap(), &store, std::iter::empty());
+            let read = preview(&file, &Choices::parse(&query).unwrap(), &store, |_| Vec::new());
             let answers: Option<Vec<_>> = read
                 .questions
                 .iter()

@@ -1,17 +1,13 @@
 //! Parses the numbers and texts of a row, as people and spreadsheets write them.
 
 use catalog_model::MAX_NUMBER;
+pub use catalog_model::item_keys::is_blank;
 use encoding_rs::WINDOWS_1252;
 
 use crate::{messages::escaping::shown, reading::record::swallows_rows};
 
 /// The characters with which a formula starts in a spreadsheet.
 pub const FORMULA_SIGNS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
-
-/// Whether a character is invisible.
-pub fn is_blank(c: char) -> bool {
-    c.is_whitespace() || matches!(c, '\0' | '\u{200b}' | '\u{2060}' | '\u{feff}')
-}
 
 /// Whether a spreadsheet would treat this text as a formula.
 pub fn is_formula(text: &str) -> bool {

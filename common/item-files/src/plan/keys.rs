@@ -7,6 +7,7 @@ use std::{
     sync::Arc,
 };
 
+pub use catalog_model::item_keys::loose_key;
 use catalog_model::v2::ProfilePatch;
 
 use super::{Plan, Step, codes::Codes, unchanged};
@@ -41,11 +42,6 @@ impl Claims {
         entries.clone().filter_map(Entry::sku).for_each(|sku| *skus.entry(sku.to_owned()).or_default() += 1);
         Self { source_ids: entries.filter_map(|entry| entry.profile.source_id.clone()?).collect(), skus }
     }
-}
-
-/// Normalizes a SKU, so that SKUs that differ only in case or in surrounding spaces become equal.
-pub fn loose_key(sku: &str) -> String {
-    sku.trim_matches(is_blank).to_lowercase()
 }
 
 /// The line and the key of each entry that matches no item.

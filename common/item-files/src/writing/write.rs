@@ -1,12 +1,18 @@
 //! The writer of all CSV files: exports, count sheets, reports and lists of skipped rows.
 
-use std::{borrow::Cow, fmt::Display};
+use std::{
+    borrow::Cow,
+    fmt::{Display, Write},
+};
 
 use crate::{
     columns::COLUMNS,
     entries::values::{is_destroyed, is_formula, is_marked, looks_damaged},
     writing::guard::{guarded, leads_to_formula},
 };
+
+/// The room that a new row gets, in bytes. Most rows fit, and so are allocated once.
+const USUAL_ROW: usize = 256;
 
 /// Who will read a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,7 +45,7 @@ impl Default for CsvRow {
 
 impl CsvRow {
     pub(crate) fn new(reader: For, separator: u8) -> Self {
-        Self { cells: String::new(), reader, separator, needs_unguarding: false }
+        Self { cells: String::with_capacity(USUAL_ROW), reader, separator, needs_unguarding: false }
     }
 
     /// Returns the header of a report, from its comma-separated column `names`.
@@ -58,7 +64,7 @@ impl CsvRow {
     /// Appends a text that no import reads, or an empty cell for `None`.
     #[must_use]
     pub fn text<'a>(self, text: impl Into<Option<&'a str>>) -> Self {
-        let Some(text) = text.into() else { return self.number("") };
+        let Some(text) = text.into() else { return self.cell("", false) };
         let is_escaped = self.reader != For::Programs && leads_to_formula(text);
         self.escaped(text, is_escaped)
     }
@@ -73,15 +79,23 @@ impl CsvRow {
     /// Appends a cell without a guard, so that a spreadsheet reads a negative number as a number. Also for words that
     /// no user has chosen.
     #[must_use]
-    pub fn number(self, number: impl Display) -> Self {
-        let number = number.to_string();
-        self.cell(&number, number.contains(','))
+    pub fn number(mut self, number: impl Display) -> Self {
+        let start = self.cells.len();
+        write!(self.cells, "{number}").expect("a string takes any text");
+        if self.cells[start..].bytes().any(|byte| byte == b',') {
+            let number = self.cells.split_off(start);
+            return self.cell(&number, true);
+        }
+        self.cell("", false)
     }
 
     /// Appends a number, or an empty cell for `None`.
     #[must_use]
     pub fn optional_number(self, number: Option<impl Display>) -> Self {
-        self.number(number.map(|number| number.to_string()).unwrap_or_default())
+        match number {
+            Some(number) => self.number(number),
+            None => self.cell("", false),
+        }
     }
 
     /// Appends a title or a topic, such that an import reads the same text.
@@ -121,6 +135,11 @@ impl CsvRow {
     }
 
     fn guarded_cell(mut self, text: &str, is_quoted: bool) -> Self {
+        // Most texts need neither a guard nor quotes, which their bytes show much sooner than the checks below.
+        let is_harmless = |byte: u8| matches!(byte, b' '..=b'~') && !matches!(byte, b'"' | b',' | b';');
+        if text.bytes().all(is_harmless) && text.trim_ascii().len() == text.len() {
+            return self.cell(text, is_quoted);
+        }
         let text = if self.reader == For::Programs { text.into() } else { guarded(text, self.separator) };
         self.needs_unguarding |= matches!(text, Cow::Owned(_));
         // Semicolons and tabs are quoted in every file, because LibreOffice splits unquoted text at those too.

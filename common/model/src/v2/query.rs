@@ -8,7 +8,7 @@ use super::{
     changes::ChangeQuery, journal::JournalQuery, locations::LocationCode, past_stock::PastStockQuery,
     retention::ErasurePreviewQuery, sales::SalesQuery, sorting::Sort, tokens::RemovedTokenQuery, warehouse::Fulfilment,
 };
-use crate::{Item, ItemNumber, OrderId, Version, record};
+use crate::{Item, ItemNumber, OrderId, Version, item_keys::ItemKey, record};
 
 /// Selects the data that a read request returns.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -148,6 +148,12 @@ record! {
         products: Option<Vec<Arc<str>>> = (tag 20, level 9),
         /// Lists only kits (bundles of other items).
         kits: bool = (tag 21, level 10),
+        /// Lists only items that any of these keys finds.
+        #[doc(hidden)]
+        lookup: Option<Vec<ItemKey>> = (tag 22, level 12),
+        /// Makes `lookup` also find the kits that contain one of its items, and the parts of its kits.
+        #[doc(hidden)]
+        with_kits: bool = (tag 23, level 12),
     }
 }
 

@@ -1,29 +1,40 @@
-//! Follows the pages of a report, and turns each into rows of its file. This module does no I/O.
+//! Follows the pages of a report of sales or stock, and turns each into rows of its file. This module does no I/O.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use http_api::{
-    backend::Report,
-    json::{OrderPage, SalesReport, SalesTotals, StockReport},
-    page::MAX_PAGE,
+    json::{SalesReport, SalesTotals, StockReport},
+    page::MAX_REPORT_PAGE,
 };
 use item_files::CsvRow;
-use jiff::tz::TimeZone;
-use report_files::{Prices, orders, sales, stock};
+use report_files::{Prices, sales, stock};
 
-/// How many orders a page has. It is small because each order may have a hundred lines.
-const ORDERS_PER_PAGE: u32 = 200;
+/// A report that sums up orders or stock.
+#[derive(Clone, Copy)]
+pub enum Sums {
+    Sales,
+    Stock,
+}
+
+impl Sums {
+    /// The name of the report in its route, and of its file.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Sales => "sales",
+            Self::Stock => "stock",
+        }
+    }
+}
 
 /// The pages of a report that are still to be read.
 #[derive(Clone)]
 pub struct Pages {
-    report: Report,
+    report: Sums,
     /// The parameters of the next request.
     query: BTreeMap<String, String>,
     /// The shop's currency, for records that have none.
     prices: Prices,
-    zone: TimeZone,
     is_first: bool,
     /// Of sales: the currencies whose reports follow this one.
     currencies: Vec<String>,
@@ -32,50 +43,31 @@ pub struct Pages {
 }
 
 impl Pages {
-    pub fn new(report: Report, filters: &[(String, String)], prices: Prices, zone: TimeZone) -> Self {
+    pub fn new(report: Sums, filters: &[(String, String)], prices: Prices) -> Self {
         let query = filters.iter().filter(|(name, _)| name != "read").cloned().collect();
-        let mut pages = Self { report, query, prices, zone, is_first: true, currencies: Vec::new(), earlier: None };
+        let mut pages = Self { report, query, prices, is_first: true, currencies: Vec::new(), earlier: None };
         match report {
-            Report::Orders => pages.set("limit", ORDERS_PER_PAGE),
-            Report::Sales if pages.query.get("by").is_none_or(|by| by != "item") => {}
-            Report::Sales | Report::Stock => pages.set("limit", MAX_PAGE),
+            Sums::Sales if pages.query.get("by").is_none_or(|by| by != "item") => {}
+            Sums::Sales | Sums::Stock => pages.set("limit", MAX_REPORT_PAGE),
         }
         pages
-    }
-
-    /// The name of the report in its route, and of its file.
-    pub fn name(&self) -> &'static str {
-        match self.report {
-            Report::Orders => "orders",
-            Report::Sales => "sales",
-            Report::Stock => "stock",
-        }
     }
 
     /// The path and the query of the next page.
     pub fn target(&self) -> String {
         let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(&self.query).finish();
-        format!("/v1/{}?{query}", self.name())
+        format!("/v1/{}?{query}", self.report.name())
     }
 
     /// Returns the rows of the page `json`, and the pages that follow it. Returns `None` if the file would be wrong.
     pub fn write(mut self, json: &[u8]) -> Option<(Bytes, Option<Self>)> {
         let (header, rows, has_more) = match self.report {
-            Report::Orders => self.orders(serde_json::from_slice(json).ok()?),
-            Report::Sales => self.sales(serde_json::from_slice(json).ok()?)?,
-            Report::Stock => self.stock(serde_json::from_slice(json).ok()?),
+            Sums::Sales => self.sales(serde_json::from_slice(json).ok()?)?,
+            Sums::Stock => self.stock(serde_json::from_slice(json).ok()?),
         };
         let header = std::mem::take(&mut self.is_first).then_some(header);
         let lines = Vec::from_iter(header.into_iter().chain(rows).map(|row| row.finish("\r\n")));
         Some((lines.concat().into(), has_more.then_some(self)))
-    }
-
-    fn orders(&mut self, page: OrderPage) -> (CsvRow, Vec<CsvRow>, bool) {
-        let rows = page.orders.iter().flat_map(|order| {
-            let day = orders::day_of(&order.time, &self.zone);
-            orders::rows(order, self.prices.of_record(order.currency.as_deref()), day.as_deref())
-        });
-        (CsvRow::header(orders::HEADER), rows.collect(), self.continue_after(page.next))
     }
 
     fn stock(&mut self, page: StockReport) -> (CsvRow, Vec<CsvRow>, bool) {
@@ -141,7 +133,7 @@ mod tests {
 
     fn by_item() -> Pages {
         let filters = [("by", "item"), ("period", "2030-01")].map(|(name, value)| (name.into(), value.into()));
-        Pages::new(Report::Sales, &filters, Prices::default(), TimeZone::UTC)
+        Pages::new(Sums::Sales, &filters, Prices::default())
     }
 
     #[test]
@@ -149,9 +141,9 @@ mod tests {
         let mut pages = Some(by_item());
         let mut file = String::new();
         for (parameters, page) in [
-            ("limit=1000&period=2030-01", page(1, "EUR", &["JPY"], 2, true)),
-            ("limit=1000&offset=1&to=2030-02", page(2, "EUR", &["JPY"], 2, false)),
-            ("currency=JPY&from=2030-01-01T00%3A00%3A00.000Z&limit=1000&to=", page(3, "JPY", &["EUR"], 1, false)),
+            ("limit=50000&period=2030-01", page(1, "EUR", &["JPY"], 2, true)),
+            ("limit=50000&offset=1&to=2030-02", page(2, "EUR", &["JPY"], 2, false)),
+            ("currency=JPY&from=2030-01-01T00%3A00%3A00.000Z&limit=50000&to=", page(3, "JPY", &["EUR"], 1, false)),
         ] {
             let next = pages.expect("another page");
             assert!(next.target().contains(parameters), "{}", next.target());
