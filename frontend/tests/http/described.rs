@@ -110,7 +110,11 @@ impl Described {
             }
         }
         let described: Vec<HeaderName> = described.keys().map(|name| name.parse().unwrap()).collect();
-        for name in headers.keys().filter(|name| !PLAIN.contains(&name.as_str())) {
+        for (name, text) in headers.iter().filter(|(name, _)| !PLAIN.contains(&name.as_str())) {
+            // Compression belongs to the transport, as the length does, and is no part of an operation.
+            if name == "vary" && text == "accept-encoding" {
+                continue;
+            }
             assert!(described.contains(name), "{at} has {name}, which is not described");
         }
         let kind = headers.get("content-type").map(|kind| kind.to_str().unwrap());

@@ -16,7 +16,7 @@ async fn the_first_screen_loads_alone_and_no_file_is_loaded_twice() {
     admin.before_each_page(HOLD_BACK).await;
     admin.visit("", "Overview").await;
     let (requests, bytes) = admin.transferred("/page/").await;
-    assert!(requests <= 135 && bytes <= 350_000, "the overview takes {requests} files and {bytes} bytes");
+    assert!(requests <= 120 && bytes <= 350_000, "the overview takes {requests} files and {bytes} bytes");
 
     // A screen whose files cannot be had, as after an upgrade, offers a reload.
     admin.own("Network.enable", json!({})).await;
