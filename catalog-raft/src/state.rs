@@ -44,6 +44,7 @@ use std::{
 use catalog_model::{Revision, v2::Command};
 use catalog_rules::{
     Catalogue, IdempotencyKeys, Level, Restore,
+    reports::WaitingQueues,
     rows::{RowWrite, Table},
 };
 use rocksdb::{Direction, IteratorMode, WriteBatch};
@@ -92,6 +93,8 @@ pub struct State {
     snapshot_failures: SnapshotFailures,
     /// A copy of the feature level of `catalog`, for readers that must not wait for its lock.
     level: AtomicU8,
+    commands: AtomicU64,
+    waiting_queues: WaitingQueues,
 }
 
 /// Changes that have been applied in memory but not yet written to disk.
@@ -125,6 +128,8 @@ impl State {
             current_snapshot,
             snapshot_failures: SnapshotFailures::default(),
             level: AtomicU8::new(applied.state.level as u8),
+            commands: AtomicU64::new(0),
+            waiting_queues: WaitingQueues::default(),
         };
         Ok((state, applied))
     }
@@ -144,6 +149,11 @@ impl State {
 
     pub fn applied(&self) -> Revision {
         self.read_lock().applied()
+    }
+
+    /// The number of commands that this process has applied. Takes no lock.
+    pub fn commands(&self) -> u64 {
+        self.commands.load(Ordering::Relaxed)
     }
 
     /// The feature level of the applied state.

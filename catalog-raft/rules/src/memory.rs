@@ -11,7 +11,7 @@ use crate::{
     catalogue::{Applied, Catalogue},
     ledger::{IdempotencyKeyRow, Ledger},
     level::Level,
-    reports::{IndexBatch, LaterChanges, Reports, Rows, Tables, erased_rows},
+    reports::{IndexBatch, LaterChanges, Reports, Rows, Tables, WaitingQueues, erased_rows},
     rows::{self, Meta, RowWrite, Table},
 };
 
@@ -22,6 +22,7 @@ const INTACT: &str = "rows in memory are as they were written";
 pub struct MemoryStore {
     catalogue: Catalogue,
     ledger: MemoryLedger,
+    queues: WaitingQueues,
     pub(crate) level: Level,
 }
 
@@ -46,7 +47,9 @@ impl MemoryStore {
     /// An empty store at an older feature level, as if its upgrade were not finished.
     pub fn at_level(level: Level) -> Self {
         // With group id 1, the commands of a log entry are numbered from 0, so tests can predict versions.
-        Self { catalogue: Catalogue { group: 1, ..Catalogue::new() }, ledger: MemoryLedger::default(), level }
+        let catalogue = Catalogue { group: 1, ..Catalogue::new() };
+        // Short queues are remembered too, so that tests with few orders use them.
+        Self { catalogue, ledger: MemoryLedger::default(), queues: WaitingQueues::of_at_least(2), level }
     }
 
     pub fn catalogue(&self) -> &Catalogue {
@@ -86,6 +89,7 @@ impl MemoryStore {
     pub(crate) fn reports(&self) -> Reports<'_> {
         Reports::new(self.tables(), self.catalogue.applied(), Meta { level: self.level, ..self.catalogue.meta() })
             .with_shortages(self.catalogue.shortages())
+            .with_queues(&self.queues)
     }
 
     pub(crate) fn write_index(&mut self, batch: &IndexBatch) {

@@ -38,6 +38,7 @@ mod shelf_changes;
 mod shipments;
 mod unmatched;
 mod waiting_orders;
+mod waiting_queues;
 
 use std::{
     cell::{Cell, OnceCell},
@@ -57,6 +58,7 @@ pub use self::{
     later_changes::LaterChanges,
     postings::{erased_rows, is_erased},
     sales::check_sales_query,
+    waiting_queues::WaitingQueues,
 };
 use self::{indexer::Progress, order_plan::RecentChange, scan::Span};
 pub use crate::stock::PresentShelves;
@@ -103,6 +105,7 @@ pub struct Reports<'a> {
     meta: Meta,
     shop: Shop,
     shortages: Shortages,
+    queues: Option<&'a WaitingQueues>,
     progress: Progress,
     pub(crate) bounds: Bounds,
     bytes_read: Cell<usize>,
@@ -122,6 +125,7 @@ impl<'a> Reports<'a> {
             meta,
             shop: Shop::default(),
             shortages: Shortages::default(),
+            queues: None,
             progress: Progress::default(),
             bounds: Bounds::default(),
             bytes_read: Cell::new(0),
@@ -137,6 +141,11 @@ impl<'a> Reports<'a> {
     /// be newer than the tables.
     pub fn with_shortages(self, shortages: Shortages) -> Self {
         Self { shortages, ..self }
+    }
+
+    /// Lets the read use and update the queues that earlier reads of the same tables have counted.
+    pub fn with_queues(self, queues: &'a WaitingQueues) -> Self {
+        Self { queues: Some(queues), ..self }
     }
 
     /// Reads orders, the journal or sales, and returns the result with its revision. If too many revisions are

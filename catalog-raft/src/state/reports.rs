@@ -68,7 +68,9 @@ impl State {
         items: Option<&View>,
         shortages: Shortages,
     ) -> Result<(Revision, Data), Installing> {
-        Ok(or_fatal(self.tables()?.reports().with_shortages(shortages).read(scope, at_least, items)))
+        let tables = self.tables()?;
+        let reports = tables.reports().with_shortages(shortages).with_queues(&self.waiting_queues);
+        Ok(or_fatal(reports.read(scope, at_least, items)))
     }
 
     /// The shelves of the items above `after`, at a revision that the database has too.
@@ -106,7 +108,9 @@ impl State {
 
     /// See [`Reports::mark_waiting`]. The rows of the shortages' revision must be [written](State::written_revision).
     pub fn mark_waiting(&self, order: OrderDetails, shortages: Shortages) -> Result<OrderDetails, Installing> {
-        Ok(or_fatal(self.tables()?.reports().with_shortages(shortages).mark_waiting(order)))
+        let tables = self.tables()?;
+        let reports = tables.reports().with_shortages(shortages).with_queues(&self.waiting_queues);
+        Ok(or_fatal(reports.mark_waiting(order)))
     }
 
     fn tables(&self) -> Result<DiskTables<'_>, Installing> {

@@ -3,7 +3,7 @@
 //!
 //! This is computed on each read, because a stored flag would make each delivery rewrite any number of orders. It costs
 //! nothing unless an order needs a shelf that is short but not empty, and then takes one pass over the newer orders
-//! that wait.
+//! that wait. If those are many, [`WaitingQueues`](super::WaitingQueues) remembers them for later reads.
 
 use std::{cell::RefCell, collections::BTreeMap, io, rc::Rc};
 
@@ -21,8 +21,8 @@ const MAX_SOUGHT_SHELVES: usize = 64;
 
 #[derive(Clone, Copy)]
 enum Shortage {
-    /// This many missing units are not yet attributed to any of the orders read so far.
-    Open(u64),
+    /// This many missing `units` are left after the `orders` that have been counted so far.
+    Open { units: u64, orders: usize },
     /// The oldest order that waits for this shelf, and how many units it lacks. Newer orders lack all their units.
     EndsAt(Version, u64),
     /// The shelf is empty, so every order lacks all its units.
@@ -43,7 +43,7 @@ impl<'a> WaitingOrders<'a> {
     pub fn new(reports: &'a Reports<'a>) -> Self {
         let shelves = reports.shortages.shelves.iter().map(|(shelf, short)| match short.is_empty {
             true => (shelf, Shortage::Total),
-            false => (shelf, Shortage::Open(short.missing)),
+            false => (shelf, Shortage::Open { units: short.missing, orders: 0 }),
         });
         let unread = Span { backwards: true, ..Span::of_revisions(0..reports.shortages.revision + 1) };
         Self { reports, shelves: shelves.collect(), unread, unshipped: reports.seek_unshipped(unread), seeks: None }
@@ -68,10 +68,17 @@ impl<'a> WaitingOrders<'a> {
     fn shortage_from(&mut self, oldest: Version, shelf: &ShelfId) -> Option<Shortage> {
         // Exclude these reads from the page's read budget, or each page would end after its first order.
         let bytes_read = self.reports.bytes_read.get();
-        while let Some(Shortage::Open(_)) = self.shelves.get(shelf)
-            && let Some(version) = self.next_order_from(oldest)
+        let queues = self.reports.queues.filter(|_| self.reports.knows_shortages());
+        while let Some(shortage) = self.shelves.get_mut(shelf)
+            && let Shortage::Open { orders, .. } = *shortage
         {
-            self.attribute_to(version);
+            if let Some((order, units)) = queues.and_then(|queues| queues.oldest_waiting(self.reports, shelf, orders)) {
+                *shortage = Shortage::EndsAt(order, units);
+            } else if let Some(version) = self.next_order_from(oldest) {
+                self.attribute_to(version);
+            } else {
+                break;
+            }
         }
         self.reports.bytes_read.set(bytes_read);
         self.shelves.get(shelf).copied()
@@ -81,11 +88,10 @@ impl<'a> WaitingOrders<'a> {
     /// `oldest` on.
     fn next_order_from(&mut self, oldest: Version) -> Option<Version> {
         let Self { reports, shelves, unread, unshipped, seeks } = self;
-        let is_open = |shelf: &ShelfId| matches!(shelves[shelf], Shortage::Open(_));
+        let is_open = |shelf: &ShelfId| matches!(shelves[shelf], Shortage::Open { .. });
         let seeks = seeks.get_or_insert_with(|| {
             let open = Vec::from_iter(shelves.keys().copied().filter(|shelf| is_open(shelf)));
-            // A read of an earlier revision knows nothing about the items of the later orders.
-            let is_indexed = open.len() <= MAX_SOUGHT_SHELVES && reports.shortages.revision <= reports.revision;
+            let is_indexed = open.len() <= MAX_SOUGHT_SHELVES && reports.knows_shortages();
             let sought = open.into_iter().filter(|_| is_indexed);
             sought.map(|shelf| (shelf, reports.seek_units(shelf.0, *unread))).collect()
         });
@@ -108,11 +114,11 @@ impl<'a> WaitingOrders<'a> {
     fn attribute_to(&mut self, order: Version) {
         for source in self.reports.extras(order).sources {
             if let Some(shortage) = self.shelves.get_mut(&(source.item_number, source.location))
-                && let Shortage::Open(units) = *shortage
+                && let Shortage::Open { units, orders } = *shortage
             {
                 *shortage = match units.saturating_sub(source.committed) {
                     0 => Shortage::EndsAt(order, units),
-                    rest => Shortage::Open(rest),
+                    rest => Shortage::Open { units: rest, orders: orders + 1 },
                 };
             }
         }
@@ -158,8 +164,14 @@ impl Reports<'_> {
         }))
     }
 
+    /// Whether this read has reached the revision of the shortages. A read of an earlier revision knows nothing about
+    /// the items of the later orders.
+    fn knows_shortages(&self) -> bool {
+        self.shortages.revision <= self.revision
+    }
+
     /// Finds the orders that may have units of `item` to ship.
-    fn seek_units(&self, item: ItemNumber, span: Span) -> Seek<'_> {
+    pub(super) fn seek_units(&self, item: ItemNumber, span: Span) -> Seek<'_> {
         let unlisted = self.seek_mark(Mark::UnlistedUnits, span);
         let unlisted = self.or_changed(span, &[EntryKind::ShipmentCancel], unlisted);
         span.seek_any([self.seek_orders_of_item(item, span), unlisted])

@@ -3,18 +3,18 @@
 
 use std::{cell::Cell, collections::BTreeSet, io};
 
-use catalog_model::v2::{Data, ReadScope};
+use catalog_model::v2::{Action, Cancellation, Data, MAIN, OrderQuery, ReadScope};
 
 use super::{
     filters::{Combination, Filters, combinations, journal_query, order_query, text_of},
     store_size,
-    stores::{Shape, store},
+    stores::{BESTSELLER, Builder, Shape, store},
 };
 use crate::{
     MemoryStore,
-    reports::{Bounds, Reports, Rows, Tables},
+    reports::{Bounds, Reports, Rows, Tables, WaitingQueues},
     rows::Table,
-    tests::draws::Draws,
+    tests::{absent_units::arrive, draws::Draws, warehouse::purchase_from},
 };
 
 const LIMIT: usize = 20;
@@ -232,4 +232,42 @@ fn behind_a_backlog_that_is_oversold() {
 #[test]
 fn among_cancelled_orders() {
     check(Shape::Cancelled, &["orders?state=placed", "orders?location=main", "journal?location=main"]);
+}
+
+#[test]
+fn an_old_preorder_is_read_without_counting_the_newer_ones_again() {
+    let mut builder = Builder::new(Shape::Preorders);
+    let preorder = || Action::Buy(purchase_from(&[(BESTSELLER, 1)], &[MAIN], true));
+    let orders = Vec::from_iter((0..3_000).map(|_| builder.act(preorder())));
+    builder.index();
+    let queues = WaitingQueues::default();
+    // Returns the rows read, and how many of the 20 oldest orders wait.
+    let read = |store: &MemoryStore| {
+        let catalogue = store.catalogue();
+        let tables = CountingTables { tables: store.tables(), rows: Cell::new(0) };
+        let reports = Reports::new(&tables, catalogue.applied(), catalogue.meta());
+        let reports = reports.with_shortages(catalogue.shortages()).with_queues(&queues);
+        let scope = ReadScope::Orders(OrderQuery::new(None, LIMIT as u32, false));
+        let (_, Data::Orders { orders, .. }) = reports.read(&scope, 0, None).unwrap() else { panic!() };
+        let waiting = orders.iter().flat_map(|order| &order.shipping).filter(|it| !it.waiting_for.is_empty());
+        (tables.rows.get(), waiting.count())
+    };
+    let (rows_before, waiting) = read(&builder.store);
+    assert_eq!(waiting, 20);
+
+    builder.act(arrive(BESTSELLER, Some(MAIN), 5, Some(true)));
+    assert_eq!(read(&builder.store).1, 15);
+    assert_eq!(read(&builder.store), (rows_before, 15));
+
+    for (action, expected) in [
+        (preorder(), 15),
+        (arrive(BESTSELLER, Some(MAIN), 2, Some(true)), 13),
+        (Action::Cancel(Cancellation::new(orders[0])), 12),
+        (Action::Cancel(Cancellation::new(orders[1_500])), 12),
+    ] {
+        builder.act(action);
+        let (rows, waiting) = read(&builder.store);
+        assert_eq!(waiting, expected);
+        assert!(rows <= rows_before + 20, "{rows} rows, and {rows_before} before the arrival");
+    }
 }

@@ -261,6 +261,31 @@ fn every_combination_of_filters_equals_a_full_scan() {
 }
 
 #[test]
+fn remembered_queues_follow_every_change() {
+    let mut divided_queues = 0;
+    for seed in 0..std::env::var("PROPTEST_CASES").map_or(60, |cases| cases.parse().unwrap()) {
+        let mut history = History::new(seed);
+        history.upgrade(Level::NEWEST);
+        let checks_one_in = history.actions.draws.pick(&[1, 1, 5]);
+        for _ in 0..2 * ENTRIES {
+            let actions = (0..history.actions.draws.below(3)).map(|_| history.next_action()).collect();
+            history.apply(actions);
+            if history.actions.draws.one_in(10) {
+                history.index(false);
+            }
+            let is_divided = history.store.catalogue().shortages().shelves.values().any(|shelf| !shelf.is_empty);
+            if is_divided && history.actions.draws.one_in(checks_one_in) {
+                divided_queues += 1;
+                let query = OrderQuery::new(None, 1_000, false);
+                let expected = all_orders(&history.store).into_iter().filter(|it| order_matches(it, &query));
+                assert_eq!(history.orders(query.clone()), Some(expected.collect()), "seed {seed}");
+            }
+        }
+    }
+    assert!(divided_queues > 100, "only {divided_queues} states had a shelf that was short but not empty");
+}
+
+#[test]
 fn the_indexer_adds_the_rows_that_an_older_release_has_left_out() {
     let [upgraded, own] = [true, false].map(|is_older_release| {
         let mut history = History::new(0);

@@ -16,7 +16,7 @@ use crate::{
 };
 
 const QUARTERS: u64 = 730 * 96;
-const BESTSELLER: u64 = 1;
+pub const BESTSELLER: u64 = 1;
 /// Only the rare orders have this item, and no other item is in its bucket of the index.
 const RARE_ITEM: u64 = 100;
 /// Only the rare orders have this item, but it shares its bucket with the bestseller.
