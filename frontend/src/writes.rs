@@ -190,6 +190,7 @@ impl Writes {
     /// Invalidates the cache entries that would contradict the outcomes of `writes`. For the whole batch, waits for the
     /// stream of changes at most once, and invalidates items once per revision.
     async fn invalidate(&self, writes: &mut [(Named, &Placed)], deadline: Instant) {
+        self.state.count_writes(writes.len());
         let revision_of = |(_, placed): &(Named, &Placed)| placed.answer.version.revision;
         writes.sort_unstable_by_key(revision_of);
         let mut last_unnamed = None;

@@ -57,7 +57,10 @@ pub struct Reads {
     raft: Raft,
     leadership: Leadership,
     state: Arc<State>,
+    /// Runs reports and long lists.
     bulk: BulkPool,
+    /// Runs the expensive reads that have short results, such as searches, so that they never queue behind a report.
+    searches: BulkPool,
     indexer: Indexer,
     open_reports: OpenReports,
     /// The client that a follower uses to reach the leader for linearizable reads.
@@ -84,14 +87,16 @@ impl Reads {
     ) -> Self {
         let is_loaded = Arc::new(is_loaded.into());
         let load_error = Arc::default();
-        let progress = state.watch_buffer().progress();
-        let bulk = BulkPool::start(move || *progress.borrow());
+        // The pools' threads must not keep the database open.
+        let counted = Arc::downgrade(&state);
+        let commands = move || counted.upgrade().map_or(0, |state| state.commands());
         let indexer = Indexer::start(&state);
         let fault = integrity.fault();
         let clocks = integrity.clocks().clone();
         Self {
             name: name.into(),
-            bulk,
+            bulk: BulkPool::start(commands.clone()),
+            searches: BulkPool::start(commands),
             indexer,
             open_reports: OpenReports::start(),
             raft,

@@ -7,7 +7,7 @@
 use std::{
     fs, io,
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, atomic::Ordering},
 };
 
 use catalog_rules::Level;
@@ -127,6 +127,7 @@ impl StateMachine {
             let applied = guard::apply(&mut catalog, entry.log_id.into(), level, &commands, &ledger);
             // End the process while still holding the lock, so that nothing reads the half-changed state.
             let applied = applied.inspect_err(|error| self.end_if_entry_failed(error))?;
+            self.state.commands.fetch_add(commands.commands.len() as u64, Ordering::Relaxed);
             self.state.hash_samples().record(index, || catalog.hash());
             if decoded.len() > 0 {
                 pending.add(&applied);

@@ -25,22 +25,24 @@ use tokio::{
 pub const SHORT_PAGE: usize = 100;
 /// The maximum number of expensive reads that are queued or running. Further reads are refused as overloaded.
 const MAX_QUEUED: usize = 256;
-/// While the commit rate is high, a thread for expensive reads works for only 1/`SHARE` of the time.
+/// While the rate of writes is high, a thread for expensive reads works for only 1/`SHARE` of the time.
 const SHARE: u32 = 8;
 /// The most idle time that is deducted from a thread's next sleep, so that occasional reads never wait.
 const MAX_CREDIT: Duration = Duration::from_millis(40);
 /// The longest time that a thread sleeps after one job.
 const MAX_REST: Duration = Duration::from_millis(200);
-/// The commit rate, in log entries per second, at or above which expensive reads are throttled.
-const HIGH_RATE: f64 = 50.0;
-/// The shortest interval over which the commit rate is measured.
+/// The writes per second at or above which expensive reads are throttled. Fewer leave the processors mostly idle.
+const HIGH_RATE: f64 = 500.0;
+/// The commits per second at or above which work that nobody waits for, such as indexing, gives way.
+const BACKGROUND_RATE: f64 = 50.0;
+/// The shortest interval over which a rate is measured.
 const RATE_WINDOW: Duration = Duration::from_millis(100);
 
 /// Whether a read is expensive. Expensive reads are searches, long lists, counts, lists that are sorted or filtered
 /// without an index, reads from disk (orders, the journal and sales), and the change feed, which may scan all items.
 pub fn is_bulk(scope: &ReadScope) -> bool {
     match scope {
-        ReadScope::Items(query) if query.fuzzy || query.products.is_some() => true,
+        ReadScope::Items(query) if query.fuzzy || query.products.is_some() || query.lookup.is_some() => true,
         ReadScope::Items(query) => match &query.numbers {
             Some(numbers) => numbers.len() > SHORT_PAGE,
             None if query.sku.is_some() || query.skus.is_some() => false,
@@ -75,24 +77,24 @@ pub struct BulkPool {
 }
 
 impl BulkPool {
-    /// Starts one thread for every two processors. `revision` returns the store's current revision, from which the
-    /// commit rate is measured.
+    /// Starts one thread for every two processors. `writes` returns a count of the store's writes, from which
+    /// their rate is measured. A count of commits would not do, because a busy store commits large batches.
     ///
     /// # Panics
     /// If the operating system cannot start a thread.
-    pub fn start(revision: impl Fn() -> Revision + Clone + Send + 'static) -> Self {
+    pub fn start(writes: impl Fn() -> u64 + Clone + Send + 'static) -> Self {
         let processors = thread::available_parallelism().map_or(1, usize::from);
-        Self::with_threads(if cfg!(feature = "simulation") { 0 } else { processors.div_ceil(2) }, revision)
+        Self::with_threads(if cfg!(feature = "simulation") { 0 } else { processors.div_ceil(2) }, writes)
     }
 
-    fn with_threads(threads: usize, revision: impl Fn() -> Revision + Clone + Send + 'static) -> Self {
+    fn with_threads(threads: usize, writes: impl Fn() -> u64 + Clone + Send + 'static) -> Self {
         let (jobs, queue) = mpsc::channel();
         let queue = Arc::new(Mutex::new(queue));
         for _ in 0..threads {
             let queue = queue.clone();
-            let revision = revision.clone();
+            let writes = writes.clone();
             let thread = thread::Builder::new().name("bulk-reads".to_owned());
-            thread.spawn(move || serve(&queue, revision)).expect("a thread for expensive reads");
+            thread.spawn(move || serve(&queue, writes)).expect("a thread for expensive reads");
         }
         Self { jobs, places: Arc::new(Semaphore::new(MAX_QUEUED)) }
     }
@@ -147,18 +149,18 @@ impl BulkPool {
     }
 }
 
-fn serve(queue: &Mutex<mpsc::Receiver<Job>>, revision: impl Fn() -> Revision) {
+fn serve(queue: &Mutex<mpsc::Receiver<Job>>, writes: impl Fn() -> u64) {
     // If the priority cannot be lowered, the sleeps between jobs still limit the load.
     crate::priority::lower();
     let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).recv();
     let cpu_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default();
-    let mut rate = CommitRate::new(revision());
+    let mut rate = CommitRate::with_threshold(HIGH_RATE, writes());
     let mut rested_at = Instant::now();
     let mut used = cpu_time();
     while let Ok(job) = next() {
         job();
         let before = std::mem::replace(&mut used, cpu_time());
-        if rate.is_high(revision()) {
+        if rate.is_high(writes()) {
             let now = Instant::now();
             rested_at = end_of_rest(rested_at, now, used.saturating_sub(before));
             thread::sleep(rested_at.saturating_duration_since(now));
@@ -176,23 +178,28 @@ fn end_of_rest(previous: Instant, now: Instant, used: Duration) -> Instant {
 /// Measures whether the store commits so many writes per second that background work should yield.
 #[derive(Debug)]
 pub struct CommitRate {
+    threshold: f64,
     since: Instant,
-    revision: Revision,
+    count: u64,
     is_high: bool,
 }
 
 impl CommitRate {
-    /// Starts measuring from the store's current `revision`.
+    /// Starts measuring for background work, from the store's current `revision`.
     pub fn new(revision: Revision) -> Self {
-        Self { since: Instant::now(), revision, is_high: false }
+        Self::with_threshold(BACKGROUND_RATE, revision)
     }
 
-    /// Whether the commit rate was high in the last measured interval. `revision` is the store's current revision.
-    pub fn is_high(&mut self, revision: Revision) -> bool {
+    fn with_threshold(threshold: f64, count: u64) -> Self {
+        Self { threshold, since: Instant::now(), count, is_high: false }
+    }
+
+    /// Whether the rate was high in the last measured interval. `count` is the current value of what is measured.
+    pub fn is_high(&mut self, count: u64) -> bool {
         let elapsed = self.since.elapsed();
         if elapsed >= RATE_WINDOW {
-            let is_high = revision.saturating_sub(self.revision) as f64 >= HIGH_RATE * elapsed.as_secs_f64();
-            *self = Self { is_high, ..Self::new(revision) };
+            let is_high = count.saturating_sub(self.count) as f64 >= self.threshold * elapsed.as_secs_f64();
+            *self = Self { is_high, ..Self::with_threshold(self.threshold, count) };
         }
         self.is_high
     }
@@ -241,11 +248,11 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn only_many_commits_make_reads_rest() {
-        let mut rate = CommitRate::new(1000);
-        for (revision, is_high) in [(1010, false), (1500, true), (1500, false)] {
+    async fn a_hundred_orders_a_second_make_background_work_rest_but_not_reads() {
+        let mut rates = [CommitRate::new(1000), CommitRate::with_threshold(HIGH_RATE, 1000)];
+        for (count, are_high) in [(1010, [false; 2]), (1210, [true, false]), (2000, [true; 2]), (2000, [false; 2])] {
             tokio::time::advance(Duration::from_secs(1)).await;
-            assert_eq!(rate.is_high(revision), is_high);
+            assert_eq!(rates.each_mut().map(|rate| rate.is_high(count)), are_high);
         }
     }
 }

@@ -102,7 +102,7 @@ impl Upstream {
         });
         let followed = state.clone();
         Arc::new(Self {
-            bulk: BulkPool::start(move || followed.coherence().position()),
+            bulk: BulkPool::start(move || followed.activity()),
             bulk_calls: Semaphore::new(MAX_BULK_CALLS),
             streams: Arc::new(Semaphore::new(MAX_STREAMS)),
             catalog,

@@ -68,6 +68,8 @@ pub struct State {
     base: Duration,
     /// When the last successful ReadIndex was requested, in microseconds, plus one. 0 before the first success.
     led: AtomicU64,
+    /// The number of writes that this front end has had answered.
+    writes: AtomicU64,
     hits: Counter,
     misses: Counter,
 }
@@ -88,9 +90,21 @@ impl State {
             clock,
             base: clock(),
             led: AtomicU64::new(0),
+            writes: AtomicU64::new(0),
             hits: Counter::default(),
             misses: Counter::default(),
         }
+    }
+
+    /// Counts `writes` that this front end has had answered.
+    pub fn count_writes(&self, writes: usize) {
+        self.writes.fetch_add(writes as u64, Ordering::Relaxed);
+    }
+
+    /// A count that grows with the store's load: its commits, plus the writes through this front end. The front end
+    /// cannot know how many writes of others a commit has.
+    pub fn activity(&self) -> u64 {
+        self.coherence.position() + self.writes.load(Ordering::Relaxed)
     }
 
     /// Microseconds since this front end started. The cache's freshness is measured with this clock.

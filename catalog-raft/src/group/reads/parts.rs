@@ -61,18 +61,19 @@ impl Parts {
     /// Like [`Parts::read`], but runs the expensive work in the pool for bulk reads. Locks are taken before entering
     /// the pool, because `apply` must never wait for a low-priority thread.
     pub(super) async fn read_in(reads: &Reads, view: &ReadScope, deadline: Instant) -> Result<Self, Refusal> {
-        let Reads { bulk: pool, state, name: replica, .. } = reads;
+        let Reads { bulk, searches, state, name: replica, .. } = reads;
         let (revision, data) = match view {
             ReadScope::Items(query) => {
                 let list = ItemList::open(state, query, replica)?;
                 let is_short = list.view.given() <= SHORT_PAGE;
+                let pool = if query.limit.is_some_and(|limit| limit as usize <= SHORT_PAGE) { searches } else { bulk };
                 let parts = if is_short { list.read() } else { pool.run(deadline, || list.read()).await? };
                 return parts.with_stock(state, query);
             }
             ReadScope::ItemSummary(query) => {
                 let list = ItemList::open(state, query, replica)?;
                 let revision = list.view.applied();
-                let summary = pool.run(deadline, move || list.view.summary(&list.query)).await?;
+                let summary = searches.run(deadline, move || list.view.summary(&list.query)).await?;
                 (revision, Data::ItemSummary(summary.expect("`open` checks the index")))
             }
             ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => {

@@ -32,7 +32,7 @@ impl IndexWait {
 }
 
 impl Reads {
-    /// Reads an order. If it needs stock from a location that is short of units, the pool for expensive reads works out
+    /// Reads an order. If it needs stock from a location that is short of units, the pool for searches works out
     /// whether the order is among those that must wait.
     pub(super) async fn read_order(&self, id: OrderId, deadline: Instant) -> Result<(Revision, Data), Refusal> {
         let (revision, found) = self.state.order_and_shortages(id).map_err(unavailable)?;
@@ -40,7 +40,8 @@ impl Reads {
             Ok((shortages, order)) if !shortages.is_empty() => {
                 self.state.written_revision().map_err(unavailable)?;
                 let state = self.state.clone();
-                Ok(self.bulk.run(deadline, move || state.mark_waiting(order, shortages)).await?.map_err(unavailable)?)
+                let marked = self.searches.run(deadline, move || state.mark_waiting(order, shortages));
+                Ok(marked.await?.map_err(unavailable)?)
             }
             found => found.map(|(_, order)| order),
         };
