@@ -6,7 +6,7 @@ const GROUP_SEPARATOR = "\x1d";
 /** The digits that have been pressed since Alt went down. */
 let altDigits = "";
 
-/** More scans than this never wait for their lookup. */
+/** How many scans are remembered. A scan is needed only until its lookup, and far fewer are ever waiting for that. */
 const MAX_SEPARATED = 1000;
 /**
  * The latest scans that had separators, by their text without those.
