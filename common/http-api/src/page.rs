@@ -1,5 +1,6 @@
 //! Parses the parameters of paged lists. Each function returns 400 for an invalid value.
 
+pub use catalog_model::protocol::MAX_REPORT_PAGE;
 use catalog_model::{
     ItemNumber, MAX_BUYER_TEXT, MAX_NUMBER, OrderId, Version,
     v2::{Fulfilment, HoldQuery, MAX_REASON, OrderQuery, OrderState},
@@ -104,9 +105,14 @@ pub fn is_newest_first(order: Option<&str>) -> Result<bool, Problem> {
 
 /// Parses the query parameter `limit`. The default is [`DEFAULT_PAGE`].
 pub(crate) fn parse_limit(limit: Option<&str>) -> Result<u32, Problem> {
+    parse_limit_up_to(MAX_PAGE, limit)
+}
+
+/// Like [`parse_limit`], for a list whose pages have at most `most` rows.
+pub(crate) fn parse_limit_up_to(most: u32, limit: Option<&str>) -> Result<u32, Problem> {
     let Some(text) = limit else { return Ok(DEFAULT_PAGE) };
-    let limit = digits(text).and_then(|limit| u32::try_from(limit).ok()).filter(|limit| (1..=MAX_PAGE).contains(limit));
-    limit.ok_or_else(|| bad_request(format!("limit must be from 1 to {MAX_PAGE}")))
+    let limit = digits(text).and_then(|limit| u32::try_from(limit).ok()).filter(|limit| (1..=most).contains(limit));
+    limit.ok_or_else(|| bad_request(format!("limit must be from 1 to {most}")))
 }
 
 /// Parses the query parameter `after`, using `cursor` to decode the value.

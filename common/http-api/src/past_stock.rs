@@ -9,7 +9,7 @@ use jiff::{Timestamp, civil::Date, tz::TimeZone};
 use crate::{
     json::{Incompleteness, ShelfRow, StockReport},
     locations::parse_code,
-    page::{digits, parse_after, parse_limit},
+    page::{MAX_REPORT_PAGE, digits, parse_after, parse_limit_up_to},
     problem::{Problem, bad_request},
     time::{end_of, parse_day, parse_zone, rfc3339, to_millis},
 };
@@ -37,7 +37,8 @@ impl PastStockRequest {
             )));
         }
         let after = parse_after(parameter("after"), digits)?.unwrap_or(0);
-        let mut query = PastStockQuery::new(to_millis(end_of(day, &zone)), after, parse_limit(parameter("limit"))?);
+        let limit = parse_limit_up_to(MAX_REPORT_PAGE, parameter("limit"))?;
+        let mut query = PastStockQuery::new(to_millis(end_of(day, &zone)), after, limit);
         query.location = parameter("location").map(parse_code).transpose().map_err(bad_request)?;
         Ok(Self { query, day, zone })
     }

@@ -11,7 +11,7 @@ use money::Currency;
 use crate::{
     channels::channel_filter,
     json::{SalesDiscounts, SalesGrouping, SalesLate, SalesReport, SalesRow, SalesTotals, SalesUnmatched},
-    page::{digits, parse_limit},
+    page::{MAX_REPORT_PAGE, digits, parse_limit_up_to},
     problem::{Problem, bad_request},
     time::{Period, end_of, parse_calendar_period, rfc3339, start_of, to_millis},
 };
@@ -59,7 +59,7 @@ impl SalesRequest {
         if by == SalesGrouping::Item {
             days.clear();
             query.bounds_ms = vec![to_millis(from), to_millis(to)];
-            query.item_limit = parse_limit(limit)?;
+            query.item_limit = parse_limit_up_to(MAX_REPORT_PAGE, limit)?;
             let offset = offset.map_or(Some(0), |text| digits(text)?.try_into().ok());
             query.item_offset = offset.ok_or_else(|| bad_request("offset must be the number of items to skip"))?;
         } else if limit.or(offset).is_some() {

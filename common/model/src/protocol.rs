@@ -25,6 +25,9 @@ pub const WATCH: u8 = 4;
 pub const MAX_SUBMIT: usize = 4096;
 /// The maximum number of items or orders in one response frame. Longer lists are sent in parts.
 pub const CHUNK: usize = 1000;
+/// The maximum number of rows in a page of sales by item or of past stock. It is large because every page of sales sums
+/// and ranks all items, and because a person waits for the whole report.
+pub const MAX_REPORT_PAGE: u32 = 50_000;
 
 /// Wraps a request or a response with the id that matches the two to each other.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,11 +2,12 @@
 //!
 //! Senders limit a batch by its number of lines, and a page by its number of rows. That does not limit the bytes of
 //! baskets and kits, because only the store knows that one line expands to thirty parts. So only responses that may
-//! contain baskets or kits have their size measured.
+//! contain baskets or kits, and the long pages of reports, have their size measured.
 
 use catalog_model::{
     encoding::encode_onto,
     frame::MAX_PAYLOAD,
+    protocol::CHUNK,
     v2::{Answer, Data, ItemDetails, JournalEntry, Outcome, Response, Submitted},
 };
 use serde::Serialize;
@@ -70,8 +71,8 @@ pub fn cut(response: &mut Response) -> Option<Response> {
     }
 }
 
-/// Truncates a page of changed items or journal entries to fit into one frame, and adjusts its cursor. Pages of
-/// orders and of holds need no truncation, because the rules limit their bytes.
+/// Truncates a page of changed items, journal entries or a report to fit into one frame, and adjusts its cursor. Pages
+/// of orders and of holds need no truncation, because the rules limit their bytes.
 fn shorten_page(data: &mut Data) {
     match data {
         Data::Changes(Some(page)) => {
@@ -80,6 +81,17 @@ fn shorten_page(data: &mut Data) {
             page.items.truncate(at);
             page.next = page.items[at - 1].cursor;
             page.more = true;
+        }
+        Data::Sales(sales) if sales.items.len() > CHUNK => {
+            let Some(at) = first_beyond_frame(&sales.items, |_| true) else { return };
+            sales.items.truncate(at);
+            sales.more = true;
+        }
+        Data::PastStock(page) if page.shelves.len() > CHUNK => {
+            let Some(at) = first_beyond_frame(&page.shelves, |_| true) else { return };
+            let divided = page.shelves[at].item_number;
+            page.shelves.retain(|shelf| shelf.item_number < divided);
+            page.next = Some(divided - 1);
         }
         Data::Journal(page) => {
             // Entries with line ids can be larger than their stored size: each row repeats its line's id, which is
@@ -96,4 +108,38 @@ fn shorten_page(data: &mut Data) {
 
 fn is_kit(item: &ItemDetails) -> bool {
     !item.parts.is_empty()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use catalog_model::v2::{ItemSales, PastShelf, PastStock, Sales, Totals};
+
+    use super::*;
+
+    #[test]
+    fn a_report_with_very_long_titles_ends_early_and_says_where_to_continue() {
+        let title = Some(Arc::<str>::from("t".repeat(1024)));
+        let sold = |number| {
+            let mut row = ItemSales::new(number, Totals::default());
+            row.title = title.clone();
+            row
+        };
+        let mut data = Data::Sales(Sales::new(Vec::new(), (1..=50_000).map(sold).collect(), false));
+        shorten_page(&mut data);
+        let Data::Sales(sales) = data else { panic!() };
+        assert!(sales.more && (20_000..MAX_BYTES / 1024).contains(&sales.items.len()));
+
+        let shelf = |row: u64| {
+            let mut shelf = PastShelf::new(1 + row / 7, format!("shelf-{}", row % 7).as_str().into(), 1, 0);
+            shelf.title = title.clone();
+            shelf
+        };
+        let mut data = Data::PastStock(Box::new(PastStock::new((0..50_000).map(shelf).collect(), None, 100)));
+        shorten_page(&mut data);
+        let Data::PastStock(page) = data else { panic!() };
+        assert!((20_000..MAX_BYTES / 1024).contains(&page.shelves.len()));
+        assert_eq!(page.next.map(|last| last * 7), Some(page.shelves.len() as u64), "no item is divided");
+    }
 }

@@ -3,6 +3,7 @@
 mod clock;
 mod keys;
 mod listen;
+mod long_reports;
 mod losses;
 mod month_end;
 mod pairs;

@@ -4,7 +4,7 @@ use std::{cmp::Reverse, collections::BTreeSet};
 
 use catalog_model::{
     ItemNumber, Order, OrderId, Version,
-    protocol::CHUNK,
+    protocol::{CHUNK, MAX_REPORT_PAGE},
     v2::{EntryKind, ItemSales, JournalLine, SALES_STEP_MS, Sales, SalesQuery, Sum, Totals},
 };
 use foldhash::HashMap;
@@ -182,7 +182,7 @@ impl Reports<'_> {
         by_item.retain(|_, figures| *figures != Figures::default());
 
         let offset = query.item_offset as usize;
-        let count = offset + CHUNK.min(query.item_limit as usize);
+        let count = offset + query.item_limit.min(MAX_REPORT_PAGE) as usize;
         let more = by_item.len() > count;
         let listed = best(by_item.into_iter().collect(), count).into_iter().skip(offset);
         let listed = listed.map(|(item, figures)| {

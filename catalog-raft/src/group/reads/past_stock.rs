@@ -11,8 +11,8 @@ use std::{
 
 use catalog_model::{
     Revision,
-    protocol::Refusal,
-    v2::{Data, PastStockQuery},
+    protocol::{CHUNK, MAX_REPORT_PAGE, Refusal},
+    v2::{Data, PastStock, PastStockQuery},
 };
 use catalog_rules::reports::LaterChanges;
 use tokio::time::{Instant, sleep};
@@ -70,25 +70,51 @@ impl OpenReports {
 }
 
 impl Reads {
+    /// Reads a page. A long one is joined from parts, because writes wait while the shelves of a part are copied.
     pub(super) async fn read_past_stock(
         &self,
         query: &PastStockQuery,
         deadline: Instant,
     ) -> Result<(Revision, Data), Refusal> {
         let until = deadline.min(Instant::now() + WORK_TIME);
+        let limit = query.limit.min(MAX_REPORT_PAGE) as usize;
+        let (mut revision, mut page) = self.read_part(query, until, deadline).await?;
+        let mut rest = query.clone();
+        while let Some(after) = page.next
+            && page.shelves.len() + CHUNK <= limit
+            && Instant::now() < until
+        {
+            rest.after = after;
+            let part;
+            (revision, part) = self.read_part(&rest, until, deadline).await?;
+            page.shelves.extend(part.shelves);
+            page.next = part.next;
+        }
+        Ok((revision, Data::PastStock(page)))
+    }
+
+    /// Reads up to [`CHUNK`] rows. The part is empty if the later changes have not all been read by `until`.
+    async fn read_part(
+        &self,
+        query: &PastStockQuery,
+        until: Instant,
+        deadline: Instant,
+    ) -> Result<(Revision, Box<PastStock>), Refusal> {
         loop {
             let sums = self.open_reports.open(query.time_ms)?;
             let present = self.state.present_shelves(query.after).map_err(unavailable)?;
             let state = self.state.clone();
             let step_query = query.clone();
             let step = move || state.past_stock(&step_query, &present, &mut sums.lock().expect(NOT_POISONED));
-            let Some((revision, data)) = self.bulk.run(deadline, step).await?.map_err(unavailable)? else { continue };
-            match &data {
-                Data::PastStock(page) if page.percent < 100 && Instant::now() < until => continue,
-                Data::PastStock(page) if page.next.is_some() => {}
-                _ => self.open_reports.close(query.time_ms),
+            let step = self.bulk.run(deadline, step).await?.map_err(unavailable)?;
+            let Some((revision, Data::PastStock(part))) = step else { continue };
+            if part.percent < 100 && Instant::now() < until {
+                continue;
             }
-            return Ok((revision, data));
+            if part.next.is_none() {
+                self.open_reports.close(query.time_ms);
+            }
+            return Ok((revision, part));
         }
     }
 }

@@ -2,10 +2,7 @@
 
 use std::collections::HashSet;
 
-use http_api::{
-    json::{SalesGrouping, SalesReport, SalesRow, SalesTotals},
-    page::MAX_PAGE,
-};
+use http_api::json::{SalesGrouping, SalesReport, SalesRow, SalesTotals};
 use jiff::{Timestamp, civil::Time, tz::TimeZone};
 use report_files::{
     Prices,
@@ -13,7 +10,7 @@ use report_files::{
 };
 use server_kit::table::{Align, Columns};
 
-use super::{Tools, listing::Query};
+use super::{Tools, listing::Query, report_pages::read_page};
 use crate::{
     cli::Sales,
     failure::Failure,
@@ -71,13 +68,8 @@ fn filters(args: &Sales) -> Query {
 /// Reads a sales report by item page by page, and merges the pages into one report of at most `limit` rows.
 async fn read_by_item(tools: &Tools, period: Query, args: &Sales, limit: u64) -> Result<SalesReport, Failure> {
     let read = |mut query: Query, offset: u64| {
-        let limit = (limit - offset).min(MAX_PAGE.into());
-        query.extend([
-            ("by", Some("item".into())),
-            ("limit", Some(limit.to_string())),
-            ("offset", Some(offset.to_string())),
-        ]);
-        tools.query::<SalesReport>("/v1/sales", query)
+        query.extend([("by", Some("item".into())), ("offset", Some(offset.to_string()))]);
+        read_page::<SalesReport>(tools, "/v1/sales", query, limit - offset)
     };
     let mut report = read(period, 0).await?;
     let progress = spinner("items");

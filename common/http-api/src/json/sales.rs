@@ -21,7 +21,7 @@ pub struct SalesReport {
     pub by: SalesGrouping,
     /// With `by=day` or `by=month`: one row for every day or month, oldest first. With `by=item`: the items that have
     /// sales or returns, sorted by net units, highest first.
-    #[schema(max_items = 1000)]
+    #[schema(max_items = 50_000)]
     pub rows: Vec<SalesRow>,
     /// The totals for the whole period, regardless of `limit` and `offset`.
     pub total: SalesTotals,

@@ -76,7 +76,7 @@ async fn journal(call: Call) -> Handled {
 /// prices of its order. A report covers one currency.
 #[utoipa::path(
     get, path = "/v1/sales", operation_id = "getSales", tag = "reports",
-    params(FromTime, ToTime, Zone, GroupBy, Limit, Offset, Consistency, MinRevision, SalesCurrency, OfChannel, KitsAs, CalendarPeriod),
+    params(FromTime, ToTime, Zone, GroupBy, ReportLimit, Offset, Consistency, MinRevision, SalesCurrency, OfChannel, KitsAs, CalendarPeriod),
     responses((status = 200, description = "The report.", body = SalesReport)),
 )]
 async fn sales(call: Call) -> Handled {
@@ -94,7 +94,7 @@ async fn sales(call: Call) -> Handled {
 /// empty and `percent` is the progress. Request `next` at once, until it is null.
 #[utoipa::path(
     get, path = "/v1/stock", operation_id = "getPastStock", tag = "reports",
-    params(StockDay, Zone, AtLocation, Limit, AfterShelves, Consistency, MinRevision),
+    params(StockDay, Zone, AtLocation, ReportLimit, AfterShelves, Consistency, MinRevision),
     responses((status = 200, description = "A page of the report.", body = StockReport)),
 )]
 async fn past_stock(call: Call) -> Handled {

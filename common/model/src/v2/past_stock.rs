@@ -14,8 +14,8 @@ record! {
         time_ms: u64,
         /// For paging: lists only items with a greater number. 0 for the first page.
         after: ItemNumber,
-        /// The maximum number of rows, up to [`CHUNK`](crate::protocol::CHUNK). The rows of one item are never divided,
-        /// so a page with a single item can have more.
+        /// The maximum number of rows, up to [`MAX_REPORT_PAGE`](crate::protocol::MAX_REPORT_PAGE). The rows of one
+        /// item are never divided, so a page with a single item can have more.
         limit: u32,
     }
     optional {

@@ -22,7 +22,7 @@ record! {
         bounds_ms: Vec<u64>,
     }
     optional {
-        /// The maximum number of items in the report, up to [`CHUNK`](crate::protocol::CHUNK).
+        /// The maximum number of items in the report, up to [`MAX_REPORT_PAGE`](crate::protocol::MAX_REPORT_PAGE).
         item_limit: u32 = (tag 1, level 6),
         /// How many of the best-selling items to skip.
         item_offset: u32 = (tag 2, level 6),

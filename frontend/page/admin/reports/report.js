@@ -9,6 +9,9 @@ import { actions, blank, button, titleBar } from "../ui/widgets.js";
 
 /** @typedef {import("../page-types.js").Child} Child */
 
+/** The most rows that the store sends in one page of sales by item, or of past stock. */
+export const PAGE_ROWS = 50_000;
+
 /**
  * What a report's reader works with. Both functions throw once the user has stopped or replaced the reading.
  * @typedef {object} Reading

@@ -8,7 +8,7 @@ import { blank } from "../ui/widgets.js";
 import { itemWords, longTable } from "./long-table.js";
 import { periodFilter } from "./period-filter.js";
 import { dayCount, periodFileName, periodName, periodOf } from "./periods.js";
-import { Report } from "./report.js";
+import { PAGE_ROWS, Report } from "./report.js";
 import { chartOf, hasSales, otherCurrencies, salesColumns, salesTotals } from "./sales-figures.js";
 
 /** @typedef {import("../types.js").SalesReport} SalesReport */
@@ -19,7 +19,7 @@ import { chartOf, hasSales, otherCurrencies, salesColumns, salesTotals } from ".
 /** @typedef {import("./periods.js").Period} Period */
 
 const GROUPINGS = [["", "Day"], ["month", "Month"], ["item", "Item"]];
-const MAX_ROWS = 1000;
+const MAX_DAYS = 1000;
 /** The store sums sales by quarter hours. */
 const STEP_MS = 15 * 60_000;
 
@@ -30,12 +30,12 @@ const STEP_MS = 15 * 60_000;
  */
 async function readItems({ get, progress }, query) {
   /** @type {SalesReport} */
-  const report = await get("/v1/sales", { ...query, limit: MAX_ROWS });
+  const report = await get("/v1/sales", { ...query, limit: PAGE_ROWS });
   const sums = (/** @type {SalesReport} */ { total, currency }) => JSON.stringify([total, currency]);
   while (report.more) {
     progress(`${many(report.rows.length, "item")} read so far…`);
     /** @type {SalesReport} */
-    const next = await get("/v1/sales", { ...query, limit: MAX_ROWS, offset: report.rows.length });
+    const next = await get("/v1/sales", { ...query, limit: PAGE_ROWS, offset: report.rows.length });
     if (sums(next) !== sums(report)) return null;
     report.rows.push(...next.rows);
     report.more = next.more;
@@ -74,7 +74,7 @@ async function readReport(page, reading, period) {
   const by = page.query.by || "day";
   const channel = page.query.channel?.toLowerCase();
   const kits = by === "item" ? page.query.kits : "";
-  if (by === "day" && dayCount(period) > MAX_ROWS) return `A report by day covers at most ${count(MAX_ROWS)} days. Choose Month under By, or a shorter period.`;
+  if (by === "day" && dayCount(period) > MAX_DAYS) return `A report by day covers at most ${count(MAX_DAYS)} days. Choose Month under By, or a shorter period.`;
   const query = { from, to, zone: ZONE, by, channel, kits, currency: page.query.currency };
   const report = await readSales(reading, query);
   if (!report) return "New sales kept changing the report while its items were read. Choose a period that is over.";

@@ -9,14 +9,12 @@ import { badge, blank, link, stats } from "../ui/widgets.js";
 import { narrowFigures, withSku } from "./cells.js";
 import { itemWords, longTable } from "./long-table.js";
 import { FIRST_DAY, dateName, isDay, monthsAgo } from "./periods.js";
-import { Report } from "./report.js";
+import { PAGE_ROWS, Report } from "./report.js";
 
 /** @typedef {import("../types.js").StockReport} StockReport */
 /** @typedef {import("../types.js").ShelfRow} Row */
 /** @typedef {import("../types.js").Location} Location */
 /** @typedef {import("./report.js").Reading} Reading */
-
-const PAGE_SIZE = 1000;
 
 /**
  * Reads all pages. They are empty while the store works backwards through its journal.
@@ -28,7 +26,7 @@ async function readStock({ get, progress }, day, location) {
   let incomplete = false;
   for (let after; ;) {
     /** @type {StockReport} */
-    const page = await get("/v1/stock", { day, zone: ZONE, location, limit: PAGE_SIZE, after });
+    const page = await get("/v1/stock", { day, zone: ZONE, location, limit: PAGE_ROWS, after });
     rows.push(...page.rows);
     incomplete ||= page.incomplete;
     if (!page.next) return { ...page, rows, incomplete };

@@ -122,10 +122,11 @@ pub async fn no_item_is_lost_while_sales_continue(admin: &Admin, store: &DevStor
     let rows = admin.saves("sales-2041-01-by-item.csv").await;
     assert_eq!(rows, store.csv("sales --by item --from 2041-01-01 --to 2041-01-31").await);
 
-    // A sale between two pages moves the last item to the first page, which has already been read.
+    // With shortened pages, a sale between two of them moves the last item to the first, which has already been read.
     let sell_once = format!(
         "const realFetch = fetch;
          window.fetch = async (url, options) => {{
+           url = url.replace('limit=50000', 'limit=1000');
            if (!url.includes('offset=')) return realFetch(url, options);
            window.fetch = realFetch;
            const headers = {{authorization: 'Bearer {}', 'content-type': 'application/json'}};
