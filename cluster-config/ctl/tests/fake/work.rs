@@ -128,7 +128,7 @@ fn long_lists_come_in_large_pages_and_say_where_to_continue() {
     run(&store, "change 1 --tracked no").expect(0);
     let line = GuardedLine { item_number: 1, quantity: 1, max_unit_cost: None };
     for _ in 0..ORDERS / 500 {
-        store.state().apply_many(500, "till", &Action::Buy(Purchase::new(vec![line.clone()], Buyer::default())));
+        store.state().apply_many(500, "till", &Action::Buy(Purchase::new(vec![line], Buyer::default())));
     }
     for list in ["orders", "journal --kind order"] {
         let (requests, _) = cost(&store, || {

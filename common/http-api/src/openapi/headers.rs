@@ -27,7 +27,7 @@ pub(super) fn components() -> Vec<(String, RefOr<Header>)> {
         ("Location", string(), "The path of the created resource."),
         ("Retry-After", integer(0), "Seconds to wait before a retry."),
         ("WWW-Authenticate", string(), "Always `Bearer`."),
-        ("Vary", string(), "Always `accept`, because that header selects JSON or an event stream."),
+        ("Vary", string(), "`accept` selects JSON or an event stream, and `accept-encoding` compression."),
         ("X-Accel-Buffering", string(), "Always `no`, so that nginx forwards events without buffering."),
     ] {
         let mut header = Header::new(schema);
