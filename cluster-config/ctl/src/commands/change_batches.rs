@@ -59,7 +59,8 @@ pub async fn send<'a>(
                 "this --key was used for another change, or the selected items are no longer the same: check them with \
                  --preview, and run this again with a new key",
             ),
-            Err(RequestError::Refused { problem, .. }) if !problem.is_denied() => {
+            // Single requests would pass the block of their batch, and could halt the replicas again.
+            Err(RequestError::Refused { problem, .. }) if !problem.is_denied() && !problem.is_blocked() => {
                 left.extend(batch);
                 continue;
             }

@@ -122,6 +122,15 @@ fn a_refused_item_holds_back_no_other_item_of_its_batch() {
 }
 
 #[test]
+fn a_blocked_batch_is_not_sent_again_item_by_item() {
+    let store = FakeStore::open(3);
+    run(&store, "change 1 2 3 --topic First").expect(0);
+    store.reply_with([Reply::ServeReads, Reply::Refuse(422, "request-blocked", None)]);
+    run(&store, "change 1 2 3 --topic Second").expect(1).says("catalogctl status lists the blocked requests");
+    assert_eq!([1, 2, 3].map(|n| store.state().item(n).topic.to_string()), ["First"; 3]);
+}
+
+#[test]
 fn long_lists_come_in_large_pages_and_say_where_to_continue() {
     const ORDERS: usize = 3000;
     let store = FakeStore::open(1);
