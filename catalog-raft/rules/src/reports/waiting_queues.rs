@@ -80,7 +80,7 @@ impl Queue {
         Self { revision, unread, units: BTreeMap::new(), total: 0 }
     }
 
-    /// Returns `None` if so much has changed that counting anew is faster.
+    /// Returns `None` if so much has changed that counting again is faster.
     fn updated(mut self, reports: &Reports, shelf: &ShelfId) -> Option<Self> {
         let since = Span::of_revisions(self.revision + 1..reports.revision + 1);
         if !reports.is_short_journal(since) {
