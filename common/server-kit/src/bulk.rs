@@ -25,16 +25,16 @@ use tokio::{
 pub const SHORT_PAGE: usize = 100;
 /// The maximum number of expensive reads that are queued or running. Further reads are refused as overloaded.
 const MAX_QUEUED: usize = 256;
-/// While the rate of writes is high, a thread for expensive reads works for only 1/`SHARE` of the time.
+/// While it is throttled, a thread for expensive reads works for only 1/`SHARE` of the time.
 const SHARE: u32 = 8;
 /// The most idle time that is deducted from a thread's next sleep, so that occasional reads never wait.
 const MAX_CREDIT: Duration = Duration::from_millis(40);
 /// The longest time that a thread sleeps after one job.
 const MAX_REST: Duration = Duration::from_millis(200);
-/// The writes per second at or above which expensive reads are throttled. Fewer leave the processors mostly idle.
+/// The writes per second at or above which even a single reader is throttled.
 const HIGH_RATE: f64 = 500.0;
-/// The commits per second at or above which work that nobody waits for, such as indexing, gives way.
-const BACKGROUND_RATE: f64 = 50.0;
+/// The rate at or above which background work gives way, and so do expensive reads that queue behind each other.
+const MODERATE_RATE: f64 = 50.0;
 /// The shortest interval over which a rate is measured.
 const RATE_WINDOW: Duration = Duration::from_millis(100);
 
@@ -90,13 +90,15 @@ impl BulkPool {
     fn with_threads(threads: usize, writes: impl Fn() -> u64 + Clone + Send + 'static) -> Self {
         let (jobs, queue) = mpsc::channel();
         let queue = Arc::new(Mutex::new(queue));
+        let places = Arc::new(Semaphore::new(MAX_QUEUED));
         for _ in 0..threads {
             let queue = queue.clone();
+            let places = places.clone();
             let writes = writes.clone();
             let thread = thread::Builder::new().name("bulk-reads".to_owned());
-            thread.spawn(move || serve(&queue, writes)).expect("a thread for expensive reads");
+            thread.spawn(move || serve(&queue, &places, writes)).expect("a thread for expensive reads");
         }
-        Self { jobs, places: Arc::new(Semaphore::new(MAX_QUEUED)) }
+        Self { jobs, places }
     }
 
     /// Runs `work`, which must take no lock that writes need.
@@ -149,22 +151,39 @@ impl BulkPool {
     }
 }
 
-fn serve(queue: &Mutex<mpsc::Receiver<Job>>, writes: impl Fn() -> u64) {
+fn serve(queue: &Mutex<mpsc::Receiver<Job>>, places: &Semaphore, writes: impl Fn() -> u64) {
     // If the priority cannot be lowered, the sleeps between jobs still limit the load.
     crate::priority::lower();
     let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).recv();
     let cpu_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default();
-    let mut rate = CommitRate::with_threshold(HIGH_RATE, writes());
+    let mut throttle = Throttle::new(writes());
     let mut rested_at = Instant::now();
     let mut used = cpu_time();
     while let Ok(job) = next() {
         job();
         let before = std::mem::replace(&mut used, cpu_time());
-        if rate.is_high(writes()) {
+        if throttle.applies(writes(), places.available_permits() < MAX_QUEUED) {
             let now = Instant::now();
             rested_at = end_of_rest(rested_at, now, used.saturating_sub(before));
             thread::sleep(rested_at.saturating_duration_since(now));
         }
+    }
+}
+
+/// Decides whether a thread rests after a job. One reader leaves gaps in which orders pass, but several leave none.
+struct Throttle {
+    moderate: CommitRate,
+    high: CommitRate,
+}
+
+impl Throttle {
+    fn new(writes: u64) -> Self {
+        Self { moderate: CommitRate::new(writes), high: CommitRate::with_threshold(HIGH_RATE, writes) }
+    }
+
+    fn applies(&mut self, writes: u64, has_other_reads: bool) -> bool {
+        let is_moderate = self.moderate.is_high(writes);
+        self.high.is_high(writes) || (is_moderate && has_other_reads)
     }
 }
 
@@ -187,7 +206,7 @@ pub struct CommitRate {
 impl CommitRate {
     /// Starts measuring for background work, from the store's current `revision`.
     pub fn new(revision: Revision) -> Self {
-        Self::with_threshold(BACKGROUND_RATE, revision)
+        Self::with_threshold(MODERATE_RATE, revision)
     }
 
     fn with_threshold(threshold: f64, count: u64) -> Self {
@@ -248,11 +267,11 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_hundred_orders_a_second_make_background_work_rest_but_not_reads() {
-        let mut rates = [CommitRate::new(1000), CommitRate::with_threshold(HIGH_RATE, 1000)];
-        for (count, are_high) in [(1010, [false; 2]), (1210, [true, false]), (2000, [true; 2]), (2000, [false; 2])] {
+    async fn a_hundred_orders_a_second_throttle_several_readers_but_not_a_single_one() {
+        let mut throttle = Throttle::new(1000);
+        for (writes, expected) in [(1010, [false; 2]), (1110, [false, true]), (2000, [true; 2]), (2000, [false; 2])] {
             tokio::time::advance(Duration::from_secs(1)).await;
-            assert_eq!(rates.each_mut().map(|rate| rate.is_high(count)), are_high);
+            assert_eq!([false, true].map(|has_other_reads| throttle.applies(writes, has_other_reads)), expected);
         }
     }
 }

@@ -136,5 +136,8 @@ fn each_number_in_the_limits_is_its_constant() {
     assert_eq!(expected.next(), None, "the page lacks this row");
 
     let (_, expensive) = page.split_once("These reads count as expensive").unwrap();
-    assert_eq!(numbers(expensive), ["SHORT_PAGE", "HIGH_RATE", "SHARE"].map(|name| value(KIT, "bulk", name)));
+    assert_eq!(
+        numbers(expensive),
+        ["SHORT_PAGE", "HIGH_RATE", "MODERATE_RATE", "SHARE"].map(|name| value(KIT, "bulk", name))
+    );
 }
