@@ -41,6 +41,8 @@ impl<'a> Servers<'a> {
     pub async fn start(&mut self) -> anyhow::Result<()> {
         let layout = &self.files.layout;
         self.spawn("catalog-raft")?;
+        // The replica logs a warning for each search that comes too early, but none for a health check.
+        self.wait_until(|| probe::ready(layout, "catalog-1")).await?;
         self.wait_until(|| probe::search_ready(layout, "catalog-1")).await?;
         self.spawn("order")?;
         self.wait_until(|| probe::ready(layout, "order-1")).await?;
