@@ -20,7 +20,7 @@ use crate::{
     warehouse::shortages::ShelfId,
 };
 
-/// The maximum number of queues that are remembered. Each needs about 50 bytes for every order that waits.
+/// The maximum number of queues that are remembered. Each has an entry for every order that waits.
 const MAX_QUEUES: usize = 64;
 /// Counting fewer orders than this takes no longer than updating a queue.
 const MIN_ORDERS: usize = 100;

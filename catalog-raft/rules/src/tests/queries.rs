@@ -7,6 +7,7 @@ mod holds;
 mod results;
 mod stores;
 mod unlisted_units;
+mod waiting_queues;
 
 /// The number of orders in the larger store of the tests of costs. The smaller store has a tenth of that.
 fn store_size() -> u64 {
