@@ -116,6 +116,14 @@ class Page:
         self.until(f"Boolean({field})")
         self.run(f"{field}.value = {json.dumps(value)}; {field}.dispatchEvent(new Event('change', {{bubbles: true}}))")
 
+    def save(self) -> None:
+        """Times the open dialog, from its submission until it has closed."""
+        submit = "document.querySelector('dialog[open] [type=submit]')"
+        self.until(f"Boolean({submit})")
+        self.stopwatch.start()
+        self.run(f"{submit}.click()")
+        self.until("!document.querySelector('dialog[open]')")
+
     def choose_file(self, path: str) -> None:
         element: Json = self.until("document.querySelector('.admin input[type=file]')")
         self.browser.command(f"element/{next(iter(element.values()))}/value", text=path)

@@ -33,6 +33,15 @@ def read_reports(url: str, days: list[str], done: Any) -> None:
         api.get("/v1/sales", by="item", to=days[-1], **{"from": days[number % (len(days) - 1)]})
 
 
+def read_items(url: str, items: int, done: Any) -> None:
+    api = Api(url)
+    for number in count():
+        done.value += 1
+        # The filters vary, which keeps the pages out of the cache.
+        api.download("/v1/items", sort="cost", max_quantity=10**9 + number, limit=100)
+        api.download("/v1/items", after=number % items, limit=1000, stock=True)
+
+
 @contextmanager
 def running(work: Callable[..., None], copies: int, *arguments: object) -> Iterator[None]:
     """Runs `work` in other processes, and waits until each has counted its first request."""
@@ -66,7 +75,19 @@ def orders(shop: Shop) -> Iterator[None]:
 
 
 @contextmanager
-def orders_and_reports(shop: Shop) -> Iterator[None]:
+def reports(shop: Shop) -> Iterator[None]:
     days = [str(shop.first_day + timedelta(later)) for later in range(30)] + [str(shop.last_day)]
-    with running(read_reports, 1, shop.api.url, days), orders(shop):
+    with running(read_reports, 1, shop.api.url, days):
+        yield
+
+
+@contextmanager
+def orders_and_reports(shop: Shop) -> Iterator[None]:
+    with reports(shop), orders(shop):
+        yield
+
+
+@contextmanager
+def readers(shop: Shop) -> Iterator[None]:
+    with reports(shop), running(read_items, 2, shop.api.url, len(shop.goods)):
         yield

@@ -81,7 +81,7 @@ class Measurer:
         except (Exception, Over) as error:
             return replace(blank, error=describe(error))
         samples.sort(key=lambda sample: sample.seconds)
-        return replace(samples[(len(samples) - 1) // 2], samples=len(samples))
+        return replace(samples[int((len(samples) - 1) * self.row.quantile)], samples=len(samples))
 
     def _sample(self, blank: Figure) -> Figure:
         with time_limit(UNTIMED_SECONDS):

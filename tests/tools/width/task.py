@@ -99,6 +99,8 @@ class Row:
     prepare: Callable[[Shop], Task]
     # Samples are taken until this time has passed, so a slow operation runs once.
     seconds: float = 0.15
+    # The share of the samples that are at least as fast as the figure.
+    quantile: float = 0.5
     # A long row grows with the store. To save time, it does not run on the large store with latency.
     is_long: bool = False
     # What else the store does meanwhile.

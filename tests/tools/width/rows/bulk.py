@@ -8,7 +8,7 @@ from ..browser import Page
 from ..library import Call
 from ..seed import SALE_TOPIC
 from ..shop import Shop
-from ..task import BATCH_ROUTE, Row, Task
+from ..task import BATCH_ROUTE, Floor, Row, Task
 
 
 def numbers_of(items: list[Json]) -> list[int]:
@@ -89,9 +89,35 @@ def hide_fifth(shop: Shop) -> Task:
     return replace(task, library=None, clean_up=lambda: shop.api.put_items(changes(fifth(shop), on_sale=True)))
 
 
+def withdraw(shop: Shop) -> Task:
+    topic = shop.key()
+    rows = [{"sku": f"{topic}-{at}", "title": "Leftover", "topic": topic, "cost": 100} for at in range(100)]
+    shop.api.send("POST", "/v1/items:batch", {"items": rows})
+    items = shop.api.latest("/v1/items", topic=topic)["items"]
+
+    def in_page(page: Page) -> str:
+        page.visit(f"items?topic={topic}", "Select all")
+        page.press("Select all")
+        page.sees("100 items selected")
+        page.press("Withdraw")
+        page.button("Withdraw 100 items")
+        page.stopwatch.start()
+        page.press("Withdraw 100 items")
+        return page.sees("Done: 100 items", within="dialog[open]")
+
+    hidden = changes(items, on_sale=False)
+    return Task(
+        floor=Floor(BATCH_ROUTE.name, lambda api: api.put_items(hidden)),
+        catalogctl=["withdraw", "--file", shop.file(list(map(str, numbers_of(items))), "txt"), "--yes"],
+        page=in_page,
+        has_effect=lambda: not shop.api.latest("/v1/items", topic=topic, on_sale="any")["items"],
+    )
+
+
 ROWS = [
     Row("change-two", "changes the prices of two items", change_two),
     Row("change-500", "changes the 500 prices of a topic", change_topic_prices),
     Row("change-fifth", "changes the prices of a fifth of the items", change_fifth, is_long=True),
     Row("hide-fifth", "takes a fifth of the items off sale", hide_fifth, is_long=True),
+    Row("withdraw-100", "withdraws 100 items", withdraw),
 ]

@@ -14,7 +14,8 @@ ARRIVED = 10
 def preorders(shop: Shop) -> tuple[int, list[str]]:
     """The item, and the ids of its orders from the oldest on."""
     count = shop.size.preorders
-    number = shop.api.send("POST", "/v1/items", {"title": "Sequel", "cost": 2000, "quantity": 0})["item_number"]
+    item = {"title": "Sequel", "topic": "Soon", "cost": 2000, "quantity": 0}
+    number = shop.api.send("POST", "/v1/items", item)["item_number"]
     shop.api.send("PATCH", f"/v1/items/{number}", {"add_quantity": count, "promised": True})
     orders = shop.api.place_orders([{"lines": [{"item_number": number, "quantity": 1}]}] * count)
     ids = [order["id"] for order in orders]

@@ -10,6 +10,8 @@ from ..task import Row, Task, round_trips
 FLOOR = round_trips(4)
 # The page has loaded all that it will, once it sends no request for so long.
 QUIET_SECONDS = 1.2
+# The Admin view polls, and so is never quiet. This is the time at which its last file has arrived.
+LAST_FILE = "performance.getEntriesByType('resource').findLast((one) => one.name.includes('/page/')).responseEnd"
 
 
 def open_admin(_: Shop, is_first: bool) -> Task:
@@ -18,13 +20,14 @@ def open_admin(_: Shop, is_first: bool) -> Task:
             page.forget_files()
         else:
             page.visit("", "Net sales")
-            page.link.wait_until_quiet(QUIET_SECONDS)
+            page.until(f"performance.now() - {LAST_FILE} > 2000")
             page.leave()
         page.stopwatch.start()
         page.open("admin")
-        return page.sees("Net sales")
+        page.sees("Net sales")
+        return page.sees("Best sellers")
 
-    return Task(floor=FLOOR, page=visit, shows="Best sellers")
+    return Task(floor=FLOOR, page=visit, shows="Net sales")
 
 
 def open_shop(shop: Shop) -> Task:

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from functools import cache
 
 from ..api import Json
+from ..browser import Page
 from ..library import Call
 from ..shop import Shop
 from ..task import PLAIN_HTTP, Row, Task
@@ -22,6 +23,20 @@ def placed(shop: Shop, path: str = "/v1/orders", **options: object) -> str:
     key = shop.key()
     shop.api.send("POST", path, {"lines": one_line(shop), **options}, key)
     return key
+
+
+def in_dialog(shop: Shop, key: str, button: str) -> Callable[[Page], None]:
+    """Opens a dialog on the page of an order of one unit, and saves it for that unit."""
+
+    def save(page: Page) -> None:
+        found = shop.api.latest(f"/v1/orders/{key}")
+        line = found.get("basket", found["lines"])[0]
+        page.visit(f"orders/{found['id']}", line["title"])
+        page.press(button)
+        page.fill(f"item-{line['item_number']}", "1")
+        page.save()
+
+    return save
 
 
 def order(shop: Shop) -> Task:
@@ -82,6 +97,7 @@ def ship(shop: Shop) -> Task:
         http=lambda api: api.send("POST", f"/v1/orders/{key}/shipments", {}),
         catalogctl=["ship", key],
         library=Call("orders.ship", [key]),
+        page=in_dialog(shop, key, "Ship"),
         has_effect=is_order(shop, key, "fulfilment", "shipped"),
     )
 
@@ -92,6 +108,7 @@ def take_back(shop: Shop) -> Task:
         http=lambda api: api.send("POST", f"/v1/orders/{key}/returns", {}),
         catalogctl=["return", key],
         library=Call("orders.take_back", [key], {"key": shop.key()}),
+        page=in_dialog(shop, key, "Return items"),
         has_effect=is_order(shop, key, "state", "returned"),
     )
 
