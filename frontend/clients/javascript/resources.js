@@ -4,7 +4,7 @@ import { OutcomeUnknown, refusalOf, Refused } from "./errors.js";
 import { AlreadyBought, NoSuchHold, NoSuchOrder } from "./refusals.js";
 import { hasMore } from "./transport.js";
 import { verifyWebhook } from "./webhooks.js";
-import { channelOrderPath, checked, checkedKey, itemOf, itemPath, matchesNothing, members, named, queryString, segment, skuGroups } from "./wire.js";
+import { MAX_REPORT_PAGE, channelOrderPath, checked, checkedKey, itemOf, itemPath, matchesNothing, members, named, queryString, segment, skuGroups } from "./wire.js";
 
 /** @typedef {import("./index.js").Store} Declared */
 /** @typedef {import("./types.js").Order} Order */
@@ -100,7 +100,7 @@ export function resources(http) {
     transfer: async (lines, { key, ...options }) => http.write("POST", "/transfers", members({ ...options, lines }), key),
     async report({ progress, ...filters } = {}) {
       const pages = [];
-      for await (const page of http.pages("/stock", { limit: 1000, ...filters })) {
+      for await (const page of http.pages("/stock", filters, 1, MAX_REPORT_PAGE)) {
         pages.push(page);
         progress?.(page.percent);
       }

@@ -169,9 +169,11 @@ export class Transport {
    * Yields each page. After `growAfter` pages it asks for larger ones, unless the caller has given a `limit`.
    * @param {string} path
    * @param {object} query
+   * @param {number} [growAfter]
+   * @param {number} [most] the largest page that the store offers
    * @returns {AsyncGenerator<any, void>}
    */
-  async *pages(path, query, growAfter = Infinity) {
+  async *pages(path, query, growAfter = Infinity, most = undefined) {
     const filters = await this.resolved(query);
     let smallPagesLeft = "limit" in filters ? Infinity : growAfter;
     while (!matchesNothing(filters)) {
@@ -182,7 +184,9 @@ export class Transport {
       if (!hasMore(page)) return;
       filters.after = page.next;
       smallPagesLeft -= 1;
-      if (smallPagesLeft <= 0) filters.limit = nextPageSize(filters.limit, seconds, this.limits.attemptTimeout);
+      // A page that only reports progress says nothing about the link.
+      const hasRows = (page.percent ?? 100) === 100;
+      if (smallPagesLeft <= 0 && hasRows) filters.limit = nextPageSize(filters.limit, seconds, this.limits.attemptTimeout, most);
     }
   }
 

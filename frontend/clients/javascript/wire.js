@@ -5,6 +5,7 @@ import { BODY_SELECTORS, FILTERS } from "./selectors.js";
 const MAX_SKUS = 200;
 const DEFAULT_PAGE = 100;
 const MAX_PAGE = 1000;
+export const MAX_REPORT_PAGE = 50_000;
 const MAX_QUERY_BYTES = 7000; // Proxies such as nginx refuse a request line of more than 8 KiB.
 
 /**
@@ -146,10 +147,11 @@ export function* skuGroups(skus) {
  * @param {number | undefined} size
  * @param {number} seconds
  * @param {number} attemptTimeout
+ * @param {number} [most] the largest page that the store offers
  */
-export function nextPageSize(size, seconds, attemptTimeout) {
+export function nextPageSize(size, seconds, attemptTimeout, most = MAX_PAGE) {
   const fitting = ((size ?? DEFAULT_PAGE) * attemptTimeout) / 4 / Math.max(seconds, 0.001);
-  return Math.floor(Math.max(DEFAULT_PAGE, Math.min(fitting, MAX_PAGE)));
+  return Math.floor(Math.max(DEFAULT_PAGE, Math.min(fitting, most)));
 }
 
 /** @type {(text: string) => any} */

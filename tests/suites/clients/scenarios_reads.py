@@ -94,6 +94,19 @@ class Selectors(Scenario):
         self.assertEqual(self.page_sizes("items.list", "items", 11), ["default"] * 10 + ["1000"])
         self.assertEqual(self.page_sizes("orders.list", "orders", 2, limit=7), ["7", "7"])
 
+    def test_past_stock_is_read_in_long_pages_once_it_has_rows(self) -> None:
+        self.connect(timeout=3600, attempt_timeout=36_000, hedge_after=3600)
+        sizes: list[str] = []
+
+        def respond(exchange: Exchange) -> None:
+            sizes.extend(parse_qs(urlsplit(exchange.path).query).get("limit", ["default"]))
+            page = {"rows": [], "percent": min(50 * len(sizes), 100), "next": "1" if len(sizes) < 4 else None}
+            exchange.respond(200, {"content-type": "application/json"}, json.dumps(page).encode())
+
+        self.proxies.otherwise = respond
+        self.call("stock.report")
+        self.assertEqual(sizes, ["default", "default", "50000", "50000"])
+
     def test_pages_stay_smaller_if_large_ones_could_time_out(self) -> None:
         self.connect(attempt_timeout=30)
         self.assertLessEqual(int(self.page_sizes("orders.list", "orders", 2, seconds=0.8)[1]), 100 * 30 / 4 / 0.8)

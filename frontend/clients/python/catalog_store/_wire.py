@@ -17,7 +17,7 @@ Key = str | UUID
 MAX_SKUS = 200
 # Limits the length of a query, because proxies such as nginx reject a request line of more than 8 KiB.
 MAX_QUERY_BYTES = 7000
-DEFAULT_PAGE, MAX_PAGE = 100, 1000
+DEFAULT_PAGE, MAX_PAGE, MAX_REPORT_PAGE = 100, 1000, 50_000
 
 
 def checked_key(key: Key) -> str:
@@ -137,13 +137,13 @@ def sku_groups(skus: Iterable[str]) -> Iterator[list[str]]:
         yield group
 
 
-def next_page_size(size: int, seconds: float, attempt_timeout: float) -> int:
-    """Returns how many entries to ask for, after a page of `size` took `seconds`.
+def next_page_size(size: int, seconds: float, attempt_timeout: float, most: int) -> int:
+    """Returns how many entries to ask for, at `most`, after a page of `size` took `seconds`.
 
     A page should take at most a quarter of `attempt_timeout`, so that a narrow link or a busy store gets small pages.
     """
     fitting = size * attempt_timeout / 4 / max(seconds, 0.001)
-    return int(max(DEFAULT_PAGE, min(fitting, MAX_PAGE)))
+    return int(max(DEFAULT_PAGE, min(fitting, most)))
 
 
 def json_object(content: bytes | str) -> Json | None:

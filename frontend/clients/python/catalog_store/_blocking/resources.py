@@ -22,6 +22,7 @@ from .._errors import Refused, StoreError
 from .._refusals import AlreadyBought, Cancelled, NoSuchHold, NoSuchOrder
 from .._results import Changes, Page, batch_outcome, changes_of, item_of, no_such_item, placed
 from .._wire import (
+    MAX_REPORT_PAGE,
     Key,
     channel_order_path,
     checked,
@@ -199,7 +200,7 @@ class Stock(Resource):
         `progress` is called after each page, with the percentage of the later changes that the store has read.
         """
         rows = []
-        for page in self._http.pages("/stock", {"limit": 1000, **filters}):
+        for page in self._http.pages("/stock", filters, grow_after=1, most=MAX_REPORT_PAGE):
             rows += page["rows"]
             if progress:
                 progress(page["percent"])

@@ -21,6 +21,7 @@ from .._results import Entry, Page
 from .._retries import Attempts, FrontEnds, Timeouts
 from .._wire import (
     DEFAULT_PAGE,
+    MAX_PAGE,
     EventParser,
     Json,
     Key,
@@ -168,7 +169,7 @@ class Transport:
         return Page([], None)
 
     def pages(
-        self, path: str, query: Mapping[str, Any], grow_after: float = math.inf
+        self, path: str, query: Mapping[str, Any], grow_after: float = math.inf, most: int = MAX_PAGE
     ) -> Generator[Json, None, None]:
         """Yields each page. After `grow_after` pages it asks for larger ones, unless the caller has given a `limit`."""
         query = self._resolved(query)
@@ -182,8 +183,9 @@ class Transport:
                 return
             query = {**query, "after": page["next"]}
             small_pages_left -= 1
-            if small_pages_left <= 0:
-                query["limit"] = next_page_size(query.get("limit", DEFAULT_PAGE), seconds, self.attempt_timeout)
+            # A page that only reports progress says nothing about the link.
+            if small_pages_left <= 0 and page.get("percent", 100) == 100:
+                query["limit"] = next_page_size(query.get("limit", DEFAULT_PAGE), seconds, self.attempt_timeout, most)
 
     def events(self, path: str, query: Mapping[str, Any], wanted: str) -> Generator[Json, None, None]:
         """Yields the data of each server-sent event named `wanted`, exactly once.
