@@ -25,11 +25,11 @@ use std::{
 
 use anyhow::Context;
 use bytes::Bytes;
-use catalog_model::{levels::Gate, protocol::CHUNK, v2::ItemQuery};
+use catalog_model::{protocol::CHUNK, v2::ItemQuery};
 use futures::{Stream, StreamExt};
 use http_api::{
     json::{Item, JournalEntry, to_vec},
-    refusals::{CONTENT_TOO_LARGE, INVALID, UNAVAILABLE, UPGRADE_REQUIRED},
+    refusals::{CONTENT_TOO_LARGE, INVALID, UNAVAILABLE},
     response::Refused,
 };
 use import_plan::{Choices, Keys, Related, StoreFacts, Undo, record::Record, stored};
@@ -158,7 +158,6 @@ async fn converse<P: Pages>(
     items: impl Fn(ItemQuery) -> P,
 ) -> Result<Vec<u8>, Refused> {
     let mut output = BufReader::new(output);
-    let mut has_sent_all = false;
     while output.fill_buf().await.map_err(unavailable)?.starts_with(&[ASK]) {
         let mut line = Vec::new();
         (&mut output).take(MAX_OUTPUT as u64).read_until(b'\n', &mut line).await.map_err(unavailable)?;
@@ -166,17 +165,7 @@ async fn converse<P: Pages>(
         // A line is cut off if the child has died, and its exit status says why.
         let Ok(asked) = serde_json::from_slice(&line[1..]) else { break };
         (query.lookup, query.with_kits) = asked;
-        if !has_sent_all {
-            match input.write_pages(items(query)).await {
-                Err(refused) if refused.problem().code == UPGRADE_REQUIRED.code => {
-                    // Replicas of the previous release have no lookup.
-                    const _: Gate = Gate::since(12);
-                    input.write_pages(items(ItemQuery::default())).await?;
-                    has_sent_all = true;
-                }
-                other => other?,
-            }
-        }
+        input.write_pages(items(query)).await?;
         input.write(&[END]).await;
     }
     drop(input);

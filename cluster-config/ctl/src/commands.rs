@@ -29,7 +29,6 @@ pub mod past_stock;
 mod reconciliation;
 pub mod refunds;
 mod reopen;
-mod report_pages;
 pub mod reported;
 mod retention;
 pub mod returns;

@@ -11,6 +11,8 @@ import { authorization, otherToken, wantsToken } from "./token.js";
 
 /** Time limit for an answer. The deadline of the servers is shorter. */
 const PATIENCE_SECONDS = 15;
+/** The same for a page of a report, which can have megabytes. The user can stop reading it. */
+const LONG_PATIENCE_SECONDS = 600;
 
 /**
  * Sends a request. Returns `{status, data, headers, source, revision, isTransient, mayHaveHappened}`, and throws if no
@@ -46,7 +48,7 @@ export async function tryOnce(path, options = {}) {
 }
 
 /** `file` is an upload, in place of a `body`. It may take any time. `isRepeated`: the key was sent before. */
-async function call(path, sent, { method = "GET", body, file, key, ifMatch, signal, minRevision, mayRetry, isRepeated }) {
+async function call(path, sent, { method = "GET", body, file, key, ifMatch, signal, minRevision, mayRetry, isRepeated, isLong }) {
   let answer = null;
   let failedAt;
   const send = async (_url, request) => {
@@ -63,7 +65,7 @@ async function call(path, sent, { method = "GET", body, file, key, ifMatch, sign
   };
   const transport = new Transport(new FrontEnds(location.origin, Infinity), send, {
     timeout: Infinity,
-    attemptTimeout: file ? Infinity : PATIENCE_SECONDS,
+    attemptTimeout: file ? Infinity : isLong ? LONG_PATIENCE_SECONDS : PATIENCE_SECONDS,
     signal,
     isRepeated,
     mayRetry: () => Boolean(mayRetry?.(answer, (performance.now() - (failedAt ??= performance.now())) / 1000)),

@@ -48,8 +48,8 @@ pub struct CatalogState {
     stock_events: Vec<StockEvent>,
     /// Whether every read needs a higher feature level than the store has.
     pub lacks_reads: bool,
-    /// Whether lists with `lookup` do, as at a replica of the previous release.
-    pub lacks_lookup: bool,
+    /// Whether a `lookup` finds all items, so that a test can compare the results.
+    pub ignores_lookup: bool,
     /// The number of items in all lists that were read.
     pub items_read: usize,
     /// A write that is applied after the next read has selected its items, and whose revision that read then names.
@@ -85,7 +85,7 @@ impl FakeCatalog {
             events: Vec::new(),
             stock_events: Vec::new(),
             lacks_reads: false,
-            lacks_lookup: false,
+            ignores_lookup: false,
             items_read: 0,
             write_during_read: None,
             hold_reads: false,
@@ -336,9 +336,11 @@ impl CatalogState {
     }
 
     fn read(&mut self, view: &ReadScope) -> Vec<Response> {
-        let is_lookup = matches!(view, ReadScope::Items(query) if query.lookup.is_some());
-        let is_lacking = self.lacks_reads || self.lacks_lookup && is_lookup;
-        let data = if is_lacking { Data::UpgradeRequired } else { self.store.read(view) };
+        let mut scope = view.clone();
+        if let ReadScope::Items(query) = &mut scope {
+            query.lookup.take_if(|_| self.ignores_lookup);
+        }
+        let data = if self.lacks_reads { Data::UpgradeRequired } else { self.store.read(&scope) };
         if let Data::Items { items, .. } = &data {
             self.items_read += items.len();
         }

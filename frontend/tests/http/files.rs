@@ -52,15 +52,16 @@ async fn a_preview_reads_only_the_items_of_its_file() {
     assert_eq!(frontend.json(Method::PATCH, "/v1/shop", r#"{"currency": "EUR"}"#).await.status, 200);
     for rows in [10, 1200] {
         let file = "item_number,price\n".to_owned() + &String::from_iter((1..=rows).map(|n| format!("{},77\n", 2 * n)));
-        let preview = async |lacks_lookup| {
-            frontend.catalog.with(|state| (state.lacks_lookup, state.items_read) = (lacks_lookup, 0));
+        let preview = async |ignores_lookup| {
+            frontend.catalog.with(|state| (state.ignores_lookup, state.items_read) = (ignores_lookup, 0));
             let request = frontend.request(Method::POST, "/v1/items:preview?existing=prices").body(file.clone());
             let preview: Value = serde_json::from_str(&frontend.send(request).await.body).unwrap();
             (preview, frontend.catalog.with(|state| state.items_read))
         };
         let (by_keys, items_read) = preview(false).await;
         assert_eq!((&by_keys["updated"], items_read), (&json!(rows), rows + 1), "{by_keys}");
-        assert_eq!(preview(true).await, (by_keys, 2501));
+        let (from_all, items_read) = preview(true).await;
+        assert_eq!((from_all, items_read > 2500), (by_keys, true));
     }
 }
 

@@ -1,6 +1,9 @@
 //! `stock`: prints the units on each shelf at the end of a day.
 
-use http_api::json::{Incompleteness, ShelfRow, StockReport};
+use http_api::{
+    json::{Incompleteness, ShelfRow, StockReport},
+    page::MAX_REPORT_PAGE,
+};
 use item_files::CsvRow;
 use jiff::Timestamp;
 use report_files::{
@@ -9,7 +12,7 @@ use report_files::{
 };
 use server_kit::table::{Align, Columns};
 
-use super::{Tools, report_pages::read_page};
+use super::Tools;
 use crate::{
     cli::PastStock,
     failure::Failure,
@@ -58,8 +61,9 @@ async fn read(tools: &Tools, args: &PastStock) -> Result<StockReport, Failure> {
     let mut rows = Vec::new();
     let mut after = None;
     loop {
-        let query = vec![day, zone.clone(), location.clone(), ("after", after)];
-        let page = read_page::<StockReport>(tools, "/v1/stock", query, u64::MAX).await;
+        let limit = ("limit", Some(MAX_REPORT_PAGE.to_string()));
+        let query = vec![day, zone.clone(), location.clone(), limit, ("after", after)];
+        let page = tools.query::<StockReport>("/v1/stock", query).await;
         let mut page = page.inspect_err(|_| progress.finish_and_clear())?;
         rows.append(&mut page.rows);
         progress.set_position(page.percent.into());

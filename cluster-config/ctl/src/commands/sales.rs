@@ -2,7 +2,10 @@
 
 use std::collections::HashSet;
 
-use http_api::json::{SalesGrouping, SalesReport, SalesRow, SalesTotals};
+use http_api::{
+    json::{SalesGrouping, SalesReport, SalesRow, SalesTotals},
+    page::MAX_REPORT_PAGE,
+};
 use jiff::{Timestamp, civil::Time, tz::TimeZone};
 use report_files::{
     Prices,
@@ -10,7 +13,7 @@ use report_files::{
 };
 use server_kit::table::{Align, Columns};
 
-use super::{Tools, listing::Query, report_pages::read_page};
+use super::{Tools, listing::Query};
 use crate::{
     cli::Sales,
     failure::Failure,
@@ -68,8 +71,13 @@ fn filters(args: &Sales) -> Query {
 /// Reads a sales report by item page by page, and merges the pages into one report of at most `limit` rows.
 async fn read_by_item(tools: &Tools, period: Query, args: &Sales, limit: u64) -> Result<SalesReport, Failure> {
     let read = |mut query: Query, offset: u64| {
-        query.extend([("by", Some("item".into())), ("offset", Some(offset.to_string()))]);
-        read_page::<SalesReport>(tools, "/v1/sales", query, limit - offset)
+        let limit = (limit - offset).min(MAX_REPORT_PAGE.into());
+        query.extend([
+            ("by", Some("item".into())),
+            ("limit", Some(limit.to_string())),
+            ("offset", Some(offset.to_string())),
+        ]);
+        tools.query::<SalesReport>("/v1/sales", query)
     };
     let mut report = read(period, 0).await?;
     let progress = spinner("items");

@@ -10,6 +10,7 @@ use rustls::{
     Error::{InvalidCertificate, InvalidMessage, NoCertificatesPresented},
 };
 use serde::de::DeserializeOwned;
+use tokio::time::{Instant, timeout_at};
 
 use super::{Client, client::cause, request::StoreRequest};
 use crate::{failure::Failure, problem::Problem};
@@ -50,27 +51,34 @@ pub(super) enum Attempt {
     CertificateRefused(String),
 }
 
-/// Sends `request` to `front`, and waits for at most `timeout`.
+/// Sends `request` to `front`, and waits for at most `timeout`. A body of known length may take longer while it keeps
+/// arriving, because a page of a report can have many megabytes.
 pub(super) async fn send(http: &Client, request: &StoreRequest, front: &str, timeout: Duration) -> Attempt {
-    let answer = match request.to(front, http).timeout(timeout).send().await {
-        Ok(answer) => answer,
-        Err(error) if is_own_certificate_refused(&error) => {
+    let unknown = |how, why: &str| Attempt::Unknown(format!("{front}: the response was {how} ({why})"), Duration::ZERO);
+    let mut deadline = Instant::now() + timeout;
+    let mut answer = match timeout_at(deadline, request.to(front, http).send()).await {
+        Ok(Ok(answer)) => answer,
+        Ok(Err(error)) if is_own_certificate_refused(&error) => {
             return Attempt::CertificateRefused(certificate_refused(front, &error));
         }
-        Err(error) if error.is_connect() => {
+        Ok(Err(error)) if error.is_connect() => {
             let why = distrust(front, &error).unwrap_or_else(|| format!("{front} does not answer ({})", cause(&error)));
             return Attempt::NotDone(why, Duration::ZERO);
         }
-        Err(error) => {
-            return Attempt::Unknown(format!("{front}: the response was lost ({})", cause(&error)), Duration::ZERO);
-        }
+        Ok(Err(error)) => return unknown("lost", &cause(&error)),
+        Err(_) => return unknown("lost", "timed out"),
     };
-    let status = answer.status().as_u16();
-    let headers = answer.headers().clone();
-    match answer.bytes().await {
-        Ok(body) => classify(front, status, &headers, body),
-        Err(error) => {
-            Attempt::Unknown(format!("{front}: the response was cut off ({})", cause(&error)), Duration::ZERO)
+    let has_length = answer.content_length().is_some();
+    let mut body = Vec::new();
+    loop {
+        match timeout_at(deadline, answer.chunk()).await {
+            Ok(Ok(Some(chunk))) => body.extend_from_slice(&chunk),
+            Ok(Ok(None)) => return classify(front, answer.status().as_u16(), answer.headers(), body.into()),
+            Ok(Err(error)) => return unknown("cut off", &cause(&error)),
+            Err(_) => return unknown("cut off", "timed out"),
+        }
+        if has_length {
+            deadline = Instant::now() + timeout;
         }
     }
 }

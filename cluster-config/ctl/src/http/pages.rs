@@ -91,14 +91,10 @@ impl Pages {
         Self { min_revision: Some(revision), ..self }
     }
 
-    /// Makes a refusal for which `is_expected` end the list instead of failing. See [`Pages::was_refused`].
+    /// Makes a refusal for which `is_expected` end the list instead of failing.
     #[must_use]
     pub fn unless(self, is_expected: fn(&Problem) -> bool) -> Self {
         Self { is_expected, ..self }
-    }
-
-    pub fn was_refused(&self) -> bool {
-        matches!(self.next, Next::Refused)
     }
 
     /// Whether the list has ended at its own end, and not at a limit or a refusal.

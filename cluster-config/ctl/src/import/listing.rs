@@ -1,6 +1,5 @@
 //! Reads the items of a store with their stock, on sale or not: all of them, or those that a plan needs.
 
-use catalog_model::levels::Gate;
 use futures::{StreamExt, TryStreamExt, stream};
 use http_api::{
     items::{MAX_LOOKUPS, lookup_text},
@@ -12,7 +11,6 @@ use crate::{
     failure::Failure,
     http::{Pages, Store, StoreRequest},
     output::spinner,
-    problem::Problem,
 };
 
 const CONCURRENT_LOOKUPS: usize = 8;
@@ -60,13 +58,10 @@ pub async fn each_page_with(
     if lookups.len() <= CONCURRENT_LOOKUPS || may_have_more_items(store, keys.list.len()).await? {
         let results = stream::iter(lookups).map(|filters| look_up(store, filters, min_revision));
         let mut results = results.buffered(CONCURRENT_LOOKUPS);
-        loop {
-            match results.try_next().await? {
-                Some(Some(items)) => take(items),
-                Some(None) => break,
-                None => return Ok(()),
-            }
+        while let Some(items) = results.try_next().await? {
+            take(items);
         }
+        return Ok(());
     }
     let take = |items| {
         take(items);
@@ -100,19 +95,11 @@ async fn may_have_more_items(store: &Store, count: usize) -> Result<bool, Failur
     Ok(!store.read::<ItemPage>(request).await?.items.is_empty())
 }
 
-/// Returns `None` if the store cannot look keys up.
-async fn look_up(
-    store: &Store,
-    filters: Vec<(&'static str, String)>,
-    min_revision: u64,
-) -> Result<Option<Vec<Item>>, Failure> {
-    // Front ends and replicas of the previous release do not know the parameter.
-    const _: Gate = Gate::since(12);
-    let is_unknown = |problem: &Problem| matches!(&*problem.code, "bad-request" | "upgrade-required");
-    let mut pages = pages(filters, min_revision).unless(is_unknown);
+async fn look_up(store: &Store, filters: Vec<(&'static str, String)>, min_revision: u64) -> Result<Vec<Item>, Failure> {
+    let mut pages = pages(filters, min_revision);
     let mut items = Vec::new();
     while let Some(page) = pages.next::<ItemPage>(store).await? {
         items.extend(page.items);
     }
-    Ok((!pages.was_refused()).then_some(items))
+    Ok(items)
 }

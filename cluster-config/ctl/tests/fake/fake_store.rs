@@ -38,6 +38,8 @@ pub enum Reply {
     ServeReads,
     /// It handles it, but the answer is lost.
     LoseAnswer,
+    /// It handles it, and sends the answer over a link so narrow that it takes six seconds.
+    Trickle,
     /// It refuses it: status, problem code, `Retry-After`.
     Refuse(u16, &'static str, Option<&'static str>),
     /// It does nothing and sends this answer: status, body.
@@ -64,8 +66,10 @@ pub struct StoreState {
     pub is_out_of_time: bool,
     /// Whether reads of the shop's settings say that the store is closed.
     pub says_closed: bool,
-    /// Whether `lookup` is refused, as by the previous release.
-    pub lacks_lookup: bool,
+    /// Whether a `lookup` finds all items, so that a test can compare the results.
+    pub ignores_lookup: bool,
+    /// The most rows in a page of sales by item. A real store ends a page early if its titles are very long.
+    pub sales_page: Option<u32>,
     /// The number of items in all lists that were read.
     pub items_read: usize,
     store: MemoryStore,
@@ -176,6 +180,17 @@ async fn intercept(State(shared): State<Arc<Shared>>, request: Request, routes: 
             let cut = futures::stream::once(async { Err::<Bytes, _>(std::io::Error::other("cut")) });
             Response::new(Body::from_stream(cut))
         }
+        Reply::Trickle => {
+            let (mut head, body) = routes.run(request).await.into_parts();
+            let body = axum::body::to_bytes(body, usize::MAX).await.expect("a body");
+            head.headers.insert("content-length", body.len().into());
+            let parts = (0..60).map(move |at| body.slice(at * body.len() / 60..(at + 1) * body.len() / 60));
+            let slowly = futures::StreamExt::then(futures::stream::iter(parts), async |part| {
+                tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+                Ok::<_, std::io::Error>(part)
+            });
+            Response::from_parts(head, Body::from_stream(slowly))
+        }
         Reply::Refuse(status, code, retry) => {
             let mut answer = reply(status, problem(status, code, json!({})).to_string().into());
             if let Some(retry) = retry {
@@ -213,11 +228,15 @@ impl Backend for Shared {
         Box::pin(ready(Ok(Placed { leader: 1, answer: self.lock().submit(key.id, key.origin, action) })))
     }
 
-    fn read(&self, scope: ReadScope, _: ReadOptions, _: Instant) -> BoxFuture<'_, Result<Read, Refusal>> {
+    fn read(&self, mut scope: ReadScope, _: ReadOptions, _: Instant) -> BoxFuture<'_, Result<Read, Refusal>> {
         let mut state = self.lock();
         let origin = Origin { revision: state.store.catalogue().applied(), replica: 1, cache_status: None };
-        let is_lacking = state.lacks_lookup && matches!(&scope, ReadScope::Items(query) if query.lookup.is_some());
-        let data = if is_lacking { Data::UpgradeRequired } else { state.store.read(&scope) };
+        match &mut scope {
+            ReadScope::Items(query) if state.ignores_lookup => query.lookup = None,
+            ReadScope::Sales(query) => query.item_limit = query.item_limit.min(state.sales_page.unwrap_or(u32::MAX)),
+            _ => {}
+        }
+        let data = state.store.read(&scope);
         if let Data::Items { items, .. } = &data {
             state.items_read += items.len();
         }

@@ -104,11 +104,9 @@ fn long_lists_are_read_in_pages() {
     let store = FakeStore::open(1000);
     store.state().add(1001, "Last", "t");
     (1..=1001).for_each(|item| store.state().sell(item, 1));
-    // A front end of 1.5.0 refuses long pages.
-    let refusal = Reply::Answer(400, r#"{"type": "/problems/bad-request", "detail": "limit must be from 1 to 1000"}"#);
-    for (reply, requests) in [(None, 1), (Some(refusal), 3)] {
+    for (sales_page, requests) in [(None, 1), (Some(1000), 2)] {
         store.state().received.clear();
-        store.reply_with(reply);
+        store.state().sales_page = sales_page;
         let report = &run(&store, "sales --to 1970-01-30 --zone UTC --by item -o json").expect(0).json()[0];
         assert!(report["rows"].as_array().unwrap().iter().map(|row| row["item_number"].as_u64().unwrap()).eq(1..=1001));
         assert_eq!(store.state().received.iter().filter(|request| request.path == "/v1/sales").count(), requests);
@@ -116,6 +114,13 @@ fn long_lists_are_read_in_pages() {
     assert_eq!(run(&store, "journal --kind order -o json").expect(0).json().len(), 1001);
     store.reply_with([Reply::Answer(200, r#"{"orders": [], "next": "1.0", "revision": 1}"#)]);
     assert_eq!(run(&store, "orders --item 7 -o json").expect(0).json().len(), 1, "an empty page is not the end");
+}
+
+#[test]
+fn a_report_that_keeps_arriving_outlasts_the_timeout() {
+    let store = with_orders();
+    store.reply_with([Reply::Trickle]);
+    run(&store, "stock --day 1970-01-01 --zone UTC --timeout 5 -o csv").expect(0).prints("on_shelf");
 }
 
 #[test]

@@ -60,10 +60,7 @@ fn small_changes_and_their_undos_read_only_their_items() {
         bounded(format!("import {} {options}", path.display()), named, &format!("{named} "));
         bounded(format!("undo {} --yes", path.display()), named, &format!("{named} items changed"));
     }
-
-    store.state().lacks_lookup = true;
-    run(store, "change 4 sku:Mug-2401 --topic Sale").expect(0).prints("changed: 2");
-    assert_eq!(&*store.state().item(2401).topic, "Sale");
+    assert_eq!(&*store.state().item(2400).topic, "Sale");
 }
 
 #[test]

@@ -90,7 +90,7 @@ export class Report {
     const patiently = async (path, query) => {
       for (;;) {
         try {
-          return await get(path, query, signal, RETRY_SECONDS);
+          return await get(path, query, signal, RETRY_SECONDS, true);
         } catch (error) {
           if (!(error instanceof Problem && error.code === "index-not-ready")) throw error;
           progress(error.message, error.facts.percent);

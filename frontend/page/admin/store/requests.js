@@ -73,17 +73,18 @@ export function readFrom(revision) {
 
 /**
  * Sends a GET request, with retries for `patience` seconds, and throws a `Problem` unless the status is 200.
- * @type {(path: string, query?: Query, signal?: AbortSignal, patience?: number) => Promise<any>}
+ * `isLong` says that the response may take minutes over a slow link.
+ * @type {(path: string, query?: Query, signal?: AbortSignal, patience?: number, isLong?: boolean) => Promise<any>}
  */
-export function get(path, query = {}, signal = undefined, patience = RETRY_SECONDS) {
+export function get(path, query = {}, signal = undefined, patience = RETRY_SECONDS, isLong = false) {
   const minRevision = performance.now() - lastWrite.at < READ_OWN_WRITE_MS ? lastWrite.revision : 0;
-  return load(withQuery(path, query), { signal, minRevision }, patience);
+  return load(withQuery(path, query), { signal, minRevision, isLong }, patience);
 }
 
 /**
  * Sends a request that changes nothing, and returns the body of its response.
- * @type {(path: string, options: {method?: string, file?: ArrayBuffer, signal?: AbortSignal, minRevision?: number},
- * patience?: number) => Promise<any>}
+ * @type {(path: string, options: {method?: string, file?: ArrayBuffer, signal?: AbortSignal, minRevision?: number,
+ * isLong?: boolean}, patience?: number) => Promise<any>}
  */
 export async function load(path, options, patience = RETRY_SECONDS) {
   /** @type {(answer: Answer | null, seconds: number) => boolean} */

@@ -126,13 +126,13 @@ fn check(seed: u64, trades: bool) -> bool {
         trade(&desk, random, &mut real);
     }
     if ["items.undo", "items.import-progress"].iter().any(|name| desk.folder.path().join(name).exists()) {
-        let [by_keys, from_all] = [false, true].map(|lacks_lookup| {
-            desk.store.state().lacks_lookup = lacks_lookup;
+        let [by_keys, from_all] = [false, true].map(|ignores_lookup| {
+            desk.store.state().ignores_lookup = ignores_lookup;
             let preview = run(&desk.store, &format!("undo {}/items --preview", desk.folder.path().display()));
             (preview.status, preview.out, preview.err)
         });
         assert_eq!(by_keys, from_all, "seed {seed}");
-        desk.store.state().lacks_lookup = false;
+        desk.store.state().ignores_lookup = false;
         run_with_a_kill(&desk, "undo items --yes", random);
         let undo = run(&desk.store, &format!("undo {}/items --yes", desk.folder.path().display()));
         assert!(undo.status == 0 || undo.err.contains("there is no"), "seed {seed}: {undo:#?}");
