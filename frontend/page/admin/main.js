@@ -8,7 +8,7 @@ import { AddressBar } from "./address-bar.js";
 import { startSale } from "./counter/new-order.js";
 import { closeDialog } from "./ui/dialogs.js";
 import { icon } from "./ui/icons.js";
-import { refreshPanels } from "./store/live.js";
+import { patch, refreshPanels } from "./store/live.js";
 import { closedNotice, drawClosedNotice } from "./settings/reopening.js";
 import { Problem } from "./store/requests.js";
 import { guardScans } from "./scan/guard.js";
@@ -246,13 +246,15 @@ export class Admin {
     status.replaceWith(h("div", { class: "card blank" }, h("p", { role: "alert" }, NOT_LOADED), button("Reload", () => location.reload(), "primary")));
   }
 
+  /** Keeps the elements that stay, because a screen or a setting can arrive during a click on one of them. */
   #drawSidebar() {
     const links = SECTIONS.filter(({ rights, isOffered }) => rights.some(may) && (isOffered?.() ?? true)).map(({ path, name, symbol }) => {
       const element = link(name, !path && isPacker() ? OVERVIEW : path);
       element.prepend(icon(symbol));
+      setAttr(element, "data-key", address(path));
       setAttr(element, "aria-current", path === this.#section && "page");
       return element;
     });
-    this.#sidebar.replaceChildren(h("nav", { "aria-label": "Admin" }, links), account());
+    patch(this.#sidebar, [h("nav", { "aria-label": "Admin" }, links), account()]);
   }
 }

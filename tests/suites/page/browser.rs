@@ -254,6 +254,15 @@ impl Browser {
 
     /// The second click of a double click. A test can wait before it, which WebDriver would count as two single clicks.
     pub async fn second_click(&self, css: &str) {
+        self.click_around(css, 2, async {}).await;
+    }
+
+    /// Presses the mouse button on an element, and releases it at the same place once `meanwhile` is done.
+    pub async fn slow_click(&self, css: &str, meanwhile: impl Future<Output = ()>) {
+        self.click_around(css, 1, meanwhile).await;
+    }
+
+    async fn click_around(&self, css: &str, count: u8, meanwhile: impl Future<Output = ()>) {
         let centre = format!(
             "const element = document.querySelector({css:?});
              element.scrollIntoView({{block: 'center', behavior: 'instant'}});
@@ -261,10 +270,10 @@ impl Browser {
              return [x + width / 2, y + height / 2];"
         );
         let at = self.script(&centre).await;
-        for kind in ["mousePressed", "mouseReleased"] {
-            let event = json!({"type": kind, "x": at[0], "y": at[1], "button": "left", "clickCount": 2});
-            self.own("Input.dispatchMouseEvent", event).await;
-        }
+        let event = |kind| json!({"type": kind, "x": at[0], "y": at[1], "button": "left", "clickCount": count});
+        self.own("Input.dispatchMouseEvent", event("mousePressed")).await;
+        meanwhile.await;
+        self.own("Input.dispatchMouseEvent", event("mouseReleased")).await;
     }
 
     /// What a keyboard sends while Enter is held down.

@@ -1,9 +1,10 @@
-//! What opening the Admin view transfers, and what a tab does when the files of its build are gone.
+//! What opening the Admin view transfers, and what a tab does when the files of its build are late or gone.
 
 use serde_json::json;
-use tests::Options;
+use tests::{Options, TestCluster};
 
-use super::{Admin, VIEW};
+use super::{Admin, VIEW, button};
+use crate::browser::browser;
 
 /// Keeps the timer that imports all screens from firing until the test calls `loadAll`.
 const HOLD_BACK: &str = "performance.setResourceTimingBufferSize(1000);
@@ -39,5 +40,31 @@ async fn the_first_screen_loads_alone_and_no_file_is_loaded_twice() {
     admin.script("return loadAll()").await;
     let (requests, _) = admin.transferred("/page/").await;
     assert!(requests <= 2, "{requests} files were loaded again");
+    admin.has_no_errors().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_screen_that_arrives_during_a_click_in_the_sidebar_does_not_swallow_it() {
+    let Some(browser) = browser("admin-late-screen").await else { return };
+    let admin = Admin::new(browser, TestCluster::start("admin-late-screen", Options::single().secure()).await);
+    admin.before_each_page(HOLD_BACK).await;
+    admin.visit("", "Overview").await;
+    let request_late = async |screen: &str| {
+        admin.own("Fetch.enable", json!({"patterns": [{"urlPattern": "*/page/*.js"}]})).await;
+        admin.script(&format!("location.hash = '#admin/{screen}'")).await;
+        admin.until("!document.querySelector('#admin-title')").await;
+    };
+    let arrives = async |title: &str| {
+        admin.own("Fetch.disable", json!({})).await;
+        admin.sees("#admin-title", title).await;
+    };
+
+    request_late("holds").await;
+    admin.slow_click(".sidebar a[href='#admin/settings']", arrives("Holds")).await;
+    admin.sees("#admin-title", "Settings").await;
+
+    request_late("reports").await;
+    admin.slow_click(&button("Sign in"), arrives("Reports")).await;
+    admin.sees("#token[open]", "Sign in with your token").await;
     admin.has_no_errors().await;
 }
