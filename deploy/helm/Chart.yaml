@@ -2,7 +2,7 @@ apiVersion: v2
 name: catalog-store
 description: A Raft-replicated store for a shop's catalogue, stock and orders
 type: application
-version: 1.5.0
-appVersion: 1.5.0
+version: 2.0.0
+appVersion: 2.0.0
 # For the first ordinal of a StatefulSet, and the sleep before a pod stops.
 kubeVersion: ">=1.31.0-0"

@@ -10,7 +10,7 @@ export * from "./refusals.js";
 export { sellableUnits } from "./sellable.js";
 export { signWebhook, verifyWebhook } from "./webhooks.js";
 
-export const VERSION = "1.5.0";
+export const VERSION = "2.0.0";
 
 export class Store {
   /** @param {string | string[]} urls @param {import("./index.js").StoreOptions} [options] */

@@ -16,4 +16,4 @@ from ._results import sellable_units as sellable_units
 from ._webhooks import sign_webhook as sign_webhook
 from ._webhooks import verify_webhook as verify_webhook
 
-__version__ = "1.5.0"
+__version__ = "2.0.0"
