@@ -22,7 +22,7 @@ all_tests="tests :!tests/*.md :!tests/suites/deploy $unit_tests $runner $page $l
 declare -A inputs_of_ci=(
     [check]=.
     [test]=.
-    [long]="$all_tests docs/checkout docs/go-client docs/generated-clients.md LICENSE"
+    [long]="$all_tests docs/checkout docs/go-client docs/developer/other-languages.md LICENSE"
     [hosts]="$all_tests docs/checkout LICENSE .ci/stages.sh .ci/inputs.sh .ci/run .ci/release/check"
     [simulation]="$harness tests/tools/simulation $runner"
 )

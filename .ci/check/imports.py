@@ -1,6 +1,6 @@
 """Fails unless every import of the product points down: between top folders, inside a replica, and between files.
 
-ARCHITECTURE.md and docs/extending.md describe the layers.
+ARCHITECTURE.md and docs/contributor/extending.md describe the layers.
 """
 
 import json

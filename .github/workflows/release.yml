@@ -96,7 +96,7 @@ jobs:
           gh release create "$GITHUB_REF_NAME" ./* --draft --verify-tag --title "${GITHUB_REF_NAME#v}" \
             --notes "CHANGELOG.md has the changes and the upgrade steps."
 
-  # The environment makes this job wait for a reviewer. docs/releasing.md says how to set it up.
+  # The environment makes this job wait for a reviewer. docs/contributor/releasing.md says how to set it up.
   publish:
     needs: draft
     runs-on: ubuntu-24.04

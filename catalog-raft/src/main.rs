@@ -50,7 +50,7 @@ Examples:
   # Prepare a backup, which the store restores when all replicas start with empty folders
   catalog-raft -c layout.toml -i 1 --run-dir /var/lib/catalog-store --restore recovered.backup
 
-cluster-config rescue and cluster-config apply --restore do all steps on all machines. See docs/operations/recovery.md in the manual.";
+cluster-config rescue and cluster-config apply --restore do all steps on all machines. See docs/operator/recovery.md in the manual.";
 
 /// Runs a replica of the catalog: a server that stores a full copy of the store's data.
 #[derive(Debug, clap::Parser)]

@@ -1,4 +1,4 @@
-//! The text of `/metrics`: counters, and what Raft, the state and the disk report when it is requested. docs/metrics.md
+//! The text of `/metrics`: counters, and what Raft, the state and the disk report when it is requested. docs/operator/metrics.md
 //! explains each metric.
 
 use std::{

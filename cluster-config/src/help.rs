@@ -7,8 +7,8 @@ pub const GROUPS: &[Group] = &[PRODUCTION, REPLICAS, LOCAL, TESTS, FAULTS];
 
 pub const CLOSING: &str = "\
 To restore a backup or the archive, use `apply --restore` in production, and `restore` for a cluster on this machine.
-In the manual, see docs/operations/go-live.md to set up a store, docs/operations/recovery.md when something is lost, and
-docs/settings.md for the keys of a layout.";
+In the manual, see docs/operator/install.md to set up a store, docs/operator/recovery.md when something is lost, and
+docs/operator/configuration.md for the keys of a layout.";
 
 const PRODUCTION: Group = Group {
     title: "Set up, change and restore a production store",

@@ -72,7 +72,7 @@ enum Command {
     ///
     /// The store has one replica, starts empty, and listens on free loopback ports or at --listen. Once it is ready,
     /// its URL is printed as the first line of standard output. It exits on a signal or when its parent process exits,
-    /// and removes its files. See docs/guides/testing.md in the manual.
+    /// and removes its files. See docs/developer/testing.md in the manual.
     Dev(dev::Options),
     /// Stops all servers, and keeps the data.
     Down,
@@ -118,7 +118,7 @@ enum Command {
     /// The command stops the servers, restores a backup made from the replica with the newest data, blocks the request
     /// that makes the store's rules panic, and starts the servers. It keeps the old data folders, and refuses if it
     /// could lose an acknowledged order. If it is interrupted, run it again. It acts on the cluster in the run folder,
-    /// or else over ssh on the machines of the operator's folder. See docs/operations/failed-entries.md in the manual.
+    /// or else over ssh on the machines of the operator's folder. See docs/operator/recovery.md in the manual.
     Rescue {
         /// Proceeds even if acknowledged orders may be lost, for example because disks are permanently gone.
         #[arg(long)]

@@ -23,7 +23,7 @@ pub fn processes(cluster: &mut Cluster) -> anyhow::Result<Option<String>> {
         ensure!(
             cluster.nodes().iter().all(|node| cluster.process(node).is_none()),
             "the cluster runs without TLS or tokens: run {TOOL} down first, which keeps its data, or change it over without a stop \
-             as docs/operations/tls.md says"
+             as docs/operator/security.md says"
         );
         clusters::rewrite(cluster, |text| edit::secured(text, "tokens.toml"))?;
     }

@@ -1,4 +1,4 @@
-# Guide: docs/operations/kubernetes.md.
+# Guide: docs/operator/kubernetes.md.
 
 # The name of the cluster, in certificates and metrics. It cannot change later.
 cluster: shop
@@ -16,7 +16,7 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# More of the layout, as TOML: first keys, then tables. See docs/configuration.md.
+# More of the layout, as TOML: first keys, then tables. See docs/operator/configuration.md.
 layout: ""
 
 catalog:
@@ -33,7 +33,7 @@ catalog:
   topologyKey: kubernetes.io/hostname
   # How long a replica runs before it can be ready. A rolling update waits for that, so the other servers learn its new address.
   minReadySeconds: 30
-  # For the memory, see docs/operations/sizing.md.
+  # For the memory, see docs/operator/planning.md.
   resources: {requests: {cpu: 250m, memory: 512Mi}}
   nodeSelector: {}
   tolerations: []

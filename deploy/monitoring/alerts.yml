@@ -12,7 +12,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} has no leader with a majority, and cannot sell."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#no-leader
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#no-leader
 
       - alert: CatalogReplicaDown
         expr: up{job="catalog-store", role="catalog"} == 0
@@ -20,7 +20,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Replica {{ $labels.instance }} does not respond."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-is-down
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-server-is-down
 
       - alert: CatalogReplicaHalted
         expr: catalog_halted_info unless catalog_halted_info{next_step="none"}
@@ -28,7 +28,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Replica {{ $labels.instance }} has halted at log entry {{ $labels.entry }}. Next step: {{ $labels.next_step }}."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-replica-has-halted
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-replica-has-halted
 
       - alert: CatalogServerDown
         expr: up{job="catalog-store", role!="catalog"} == 0
@@ -36,7 +36,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.role }} server {{ $labels.instance }} does not respond."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-is-down
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-server-is-down
 
       - alert: CatalogNoServerLeft
         expr: max by (cluster, role) (up{job="catalog-store", role!="catalog"}) == 0
@@ -44,7 +44,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No {{ $labels.role }} server of {{ $labels.cluster }} responds."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-is-down
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-server-is-down
 
       - alert: CatalogReplicaBehind
         # In time, not in entries, so that it fits quiet and busy shops.
@@ -53,7 +53,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Replica {{ $labels.instance }} is more than a minute behind."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-replica-is-behind
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-replica-is-behind
 
       - alert: CatalogReplicaDiffers
         expr: max by (cluster) (catalog_differing_replicas) > 0
@@ -61,7 +61,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The state of a replica of {{ $labels.cluster }} differs from that of the majority."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-replica-differs
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-replica-differs
 
       - alert: CatalogSlowSyncs
         expr: histogram_quantile(0.99, rate(catalog_fdatasync_seconds_bucket[5m])) > 0.1
@@ -69,7 +69,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "More than 1% of the disk syncs of {{ $labels.instance }} take over 100 ms."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#syncs-are-slow
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#syncs-are-slow
 
       - alert: CatalogDiskStalled
         expr: catalog_oldest_sync_seconds > 2
@@ -77,7 +77,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} has not finished a sync for {{ $value | humanizeDuration }}."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-disk-is-stalled
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-disk-is-stalled
 
       - alert: CatalogMachineSick
         expr: max by (cluster, replica, symptom) (catalog_symptom_info unless catalog_symptom_info{symptom="none"})
@@ -85,7 +85,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The machine of {{ $labels.replica }} in {{ $labels.cluster }} is sick: {{ $labels.symptom }}."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-machine-is-sick
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-machine-is-sick
 
       - alert: CatalogSnapshotDamaged
         # Damage is often found at a start, before the first scrape, so increase() would miss it.
@@ -93,7 +93,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has found its snapshot damaged, so its disk may be failing."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-snapshot-was-damaged
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-snapshot-was-damaged
 
       - alert: CatalogSnapshotsFailing
         expr: increase(catalog_snapshot_failures_total[5m]) > 0
@@ -101,7 +101,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot write snapshots."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#snapshots-fail
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#snapshots-fail
 
       - alert: CatalogClockSkew
         expr: abs(catalog_clock_offset_seconds) > 2
@@ -109,7 +109,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The clock of {{ $labels.instance }} differs from the other replicas by {{ $value | humanizeDuration }}."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-clock-is-wrong
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-clock-is-wrong
 
       - alert: CatalogMemoryNearLimit
         expr: process_memory_used_bytes{job="catalog-store"} / process_memory_limit_bytes{job="catalog-store"} > 0.8
@@ -117,7 +117,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#memory-is-short
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#memory-is-short
 
       - alert: CatalogServerExhausted
         expr: process_exhausted{job="catalog-store"} == 1
@@ -125,21 +125,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has run out of {{ $labels.resource }}."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-has-run-out-of-a-resource
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-server-has-run-out-of-a-resource
 
       - alert: CatalogServerRestarting
         expr: changes(process_start_time_seconds{job="catalog-store"}[30m]) >= 3
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has restarted {{ $value }} times in half an hour."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-is-down
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-server-is-down
 
       - alert: CatalogHistoryChanged
         expr: count by (cluster) (count by (cluster, group) (last_over_time(catalog_group_info[6h]))) > 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} is a new or a restored store, and may lack its earlier orders."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-history-has-changed
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#the-history-has-changed
 
       - alert: CatalogStoreClosed
         # Only the leader is sure to know that the store was reopened. The wait outlasts a rescue, which reopens it.
@@ -148,7 +148,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} is closed after a restore, and takes no new orders."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-store-is-closed
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#the-store-is-closed
 
       - alert: CatalogDiskFilling
         expr: predict_linear(catalog_disk_free_bytes[6h], 24 * 3600) < 0
@@ -156,7 +156,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "At this rate the disk of {{ $labels.instance }} is full within a day."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-disk-is-full
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-disk-is-full
 
       - alert: CatalogDiskAlmostFull
         expr: catalog_disk_free_bytes < 2 ^ 30
@@ -164,7 +164,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has only {{ $value | humanize1024 }}B of disk space left."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-disk-is-full
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-disk-is-full
 
       - alert: CatalogInodesLow
         expr: catalog_disk_free_inodes < 4096 or predict_linear(catalog_disk_free_inodes[6h], 24 * 3600) < 0
@@ -172,7 +172,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} has few inodes left, or at this rate none within a day."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-disk-is-full
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-disk-is-full
 
       - alert: CatalogBackupTooOld
         # The age is infinite if there never was a backup.
@@ -183,7 +183,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} has neither a current archive nor a backup from the last three hours."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-backup-is-too-old
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#the-backup-is-too-old
 
       - alert: CatalogArchiveBehind
         # Only the leader is sure to have the latest writes.
@@ -192,7 +192,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The archive of {{ $labels.cluster }} lacks the writes of the last {{ $value | humanizeDuration }}."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-archive-is-behind
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#the-archive-is-behind
 
       - alert: CatalogArchiveDrillOverdue
         # With the wait, that is 35 days after a drill, or one day for an archive that has had none. A drill that a wrong clock has
@@ -204,7 +204,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "No drill in the last 35 days has shown that the archive of {{ $labels.cluster }} can be recovered."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-drill-is-overdue
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-drill-is-overdue
 
       - alert: CatalogArchiveDrillFailed
         expr: max by (cluster) (catalog_archive_drill_failed) == 1
@@ -212,7 +212,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The latest drill of the archive of {{ $labels.cluster }} has failed."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-drill-has-failed
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-drill-has-failed
 
       - alert: CatalogBooksDiffer
         expr: max by (cluster) (catalog_archive_drill_differences) > 0
@@ -220,7 +220,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The latest drill has found figures of stock or money in {{ $labels.cluster }} that contradict each other."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-books-differ
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#the-books-differ
 
       - alert: CatalogArchiveStandbyFailing
         expr: max by (cluster) (catalog_archive_standby_failing) == 1
@@ -228,14 +228,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "An archiver of {{ $labels.cluster }} cannot take over."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#an-archiver-cannot-take-over
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#an-archiver-cannot-take-over
 
       - alert: CatalogArchiveForked
         expr: max by (cluster) (catalog_archive_forked) == 1
         labels: {severity: critical}
         annotations:
           summary: "The disks of {{ $labels.cluster }} were rolled back: the store lacks writes that its archive has."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-disks-were-rolled-back
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#the-disks-were-rolled-back
 
       - alert: CatalogCertificateExpiring
         expr: (catalog_certificate_expiring or order_certificate_expiring or frontend_certificate_expiring) == 1
@@ -243,7 +243,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires soon."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-certificate-expires
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-certificate-expires
 
       - alert: CatalogTokenExpiring
         expr: max by (cluster, token) (catalog_token_expiring or order_token_expiring or frontend_token_expiring) == 1
@@ -251,7 +251,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The token {{ $labels.token }} of {{ $labels.cluster }} expires soon, has expired, or is still in use after its rotation."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-token-expires
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-token-expires
 
       - alert: CatalogReloadFailed
         expr: (catalog_reload_failing or order_reload_failing or frontend_reload_failing) == 1
@@ -259,7 +259,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot reload its {{ $labels.file }} file, and keeps using the earlier contents."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-reload-failed
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-reload-failed
 
       - alert: CatalogTokensDiffer
         expr: |
@@ -268,7 +268,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The servers of {{ $labels.cluster }} have different tokens: a removed one may still work."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-reload-failed
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-reload-failed
 
       - alert: CatalogHighErrorRate
         expr: |
@@ -278,7 +278,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} fail."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#requests-fail
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#requests-fail
 
       - alert: CatalogSlowOrders
         # Batches are left out, because their time depends on their size. Clients send /buy with either method.
@@ -292,7 +292,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "More than 5% of the orders at {{ $labels.instance }} take over half a second."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#orders-are-slow
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#orders-are-slow
 
       - alert: CatalogWebhookNotDelivering
         expr: max by (cluster) (catalog_webhooks{state=~"failing|stopped"}) > 0
@@ -300,7 +300,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A webhook of {{ $labels.cluster }} does not deliver its events."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-webhook-does-not-deliver
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#a-webhook-does-not-deliver
 
       - alert: CatalogErasurePending
         expr: catalog_erasure_pending == 1 and changes(catalog_scrubbed_index[5m]) == 0
@@ -308,7 +308,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The files of {{ $labels.instance }} still hold an erased customer."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#an-erasure-stays-pending
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#an-erasure-stays-pending
 
       - alert: CatalogStockMostlyHeld
         expr: max by (cluster) (catalog_items_mostly_held_ratio) > 0.5 or max by (cluster) (catalog_items_mostly_held) >= 100
@@ -316,7 +316,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Holds keep most of the stock of many items in {{ $labels.cluster }}."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#most-of-the-stock-is-held
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#most-of-the-stock-is-held
 
       - alert: CatalogRetentionLate
         expr: min by (cluster) (catalog_retention_lag_seconds) > 86400
@@ -324,4 +324,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} erases old orders more than a day late, or its clocks are ahead."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#erasure-by-age-is-late
+          runbook_url: file:///usr/local/share/doc/catalog-store/operator/runbooks.md#erasure-by-age-is-late

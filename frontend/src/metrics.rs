@@ -1,4 +1,4 @@
-//! The front end's metrics at `/metrics`. docs/metrics.md explains each metric.
+//! The front end's metrics at `/metrics`. docs/operator/metrics.md explains each metric.
 
 use std::{sync::Arc, time::Duration};
 

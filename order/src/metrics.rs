@@ -1,4 +1,4 @@
-//! The order server's metrics at `/metrics`. docs/metrics.md describes each metric.
+//! The order server's metrics at `/metrics`. docs/operator/metrics.md describes each metric.
 
 use std::sync::Arc;
 

@@ -258,7 +258,7 @@ async fn a_batch_of_too_old_a_release_is_refused_with_what_to_install() {
     for level in [None, Some(OLDEST_LIVE_LEVEL - 1)] {
         let refused = send(level).await;
         assert_eq!(refused.status(), 409);
-        assert!(refused.text().await.unwrap().contains("docs/operations/upgrade.md"));
+        assert!(refused.text().await.unwrap().contains("docs/operator/upgrade.md"));
     }
     assert_eq!(shop.catalog.commands(), []);
     assert_eq!(send(Some(OLDEST_LIVE_LEVEL)).await.status(), 200);

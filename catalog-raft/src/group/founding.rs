@@ -79,7 +79,7 @@ pub struct IdUsed {
     "the data folders of all replicas are empty, and no new store is founded without permission. \
      If this store has had data, check that its disks are mounted and that --run-dir is right, or restore a backup with \
      cluster-config install --restore or catalog-raft --restore. To start a new store, run this replica once with --new-store \
-     (docs/configuration.md#founding-a-store)"
+     (docs/operator/configuration.md#founding-a-store)"
 )]
 pub struct NewStoreForbidden;
 

@@ -47,7 +47,7 @@ const LOG_END_TIMEOUT: Duration = Duration::from_millis(500);
 const MIN_BULK_WAIT: Duration = Duration::from_secs(1);
 const LOADING: &str = "the first items are being loaded";
 const NOT_RAISED: &str = "this replica's data is from an old release, and is upgraded once a majority of the replicas runs \
-    this version: start them all with it, as docs/operations/upgrade.md describes";
+    this version: start them all with it, as docs/operator/upgrade.md describes";
 const NOT_POISONED: &str = "nothing panics while it holds this lock";
 
 /// Reads the state of this replica. Cheap to clone.

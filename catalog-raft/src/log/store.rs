@@ -38,7 +38,7 @@ use crate::{
 /// The fatal error for a leader's request to truncate committed entries, which cannot happen unless replicas have lost
 /// synced data.
 const LOST_BY_OTHERS: &str = "the leader lacks committed entries that this replica has: other replicas have lost them, most likely because a \
-    folder was restored from an older copy; keep this folder, stop all servers, and see \"Outdated or swapped data folders\" in docs/operations/recovery.md";
+    folder was restored from an older copy; keep this folder, stop all servers, and see \"Outdated or swapped data folders\" in docs/operator/recovery.md";
 
 /// The log store of a replica. Clones share the same log. Dropping the last clone waits for pending syncs.
 #[derive(Debug, Clone)]

@@ -309,7 +309,7 @@ async fn a_page_of_long_orders_ends_early() {
     assert!(pages > 1);
 }
 
-/// Operators size their disks by these figures in docs/operations/sizing.md. `--nocapture` shows the exact ones.
+/// Operators size their disks by these figures in docs/operator/planning.md. `--nocapture` shows the exact ones.
 #[tokio::test]
 async fn a_remembered_key_takes_the_documented_disk_space() {
     const ENTRIES: u64 = 200;

@@ -50,7 +50,7 @@ use crate::{
 #[derive(Debug, Default, clap::Args)]
 #[command(after_help = "\
 The command runs `ssh HOST` with your own ssh configuration. The remote user must be root, or able to run sudo without a password.
-In the manual, see docs/operations/changes.md, and docs/operations/recovery.md before a restore.")]
+In the manual, see docs/operator/servers.md, and docs/operator/recovery.md before a restore.")]
 pub struct Apply {
     /// Checks all machines and shows what would change, but changes nothing.
     #[arg(long)]

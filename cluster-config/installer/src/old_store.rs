@@ -19,7 +19,7 @@ pub fn refuse(level: u8, finish: &str, steps: &[&str]) -> anyhow::Result<()> {
          meanwhile, and only the backup leads back to the old version:\n\
          {steps}\
          To upgrade without a pause, first upgrade to 1.5.0 with the tools of 1.5.0. In the manual, see \
-         docs/operations/upgrade.md#upgrade-from-140-or-earlier"
+         docs/operator/upgrade.md#upgrade-from-140-or-earlier"
     );
     Ok(())
 }

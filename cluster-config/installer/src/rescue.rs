@@ -99,7 +99,7 @@ pub fn print_next_steps(layout: &Layout, is_closed: bool) {
     } else {
         say!(
             "the store is rescued, and sells again. Its webhooks are paused: see \"After a restore\" in \
-             docs/operations/backup.md"
+             docs/operator/recovery.md"
         );
     }
     if let Some(line) = blocked_line([&layout.blocked_requests[..]]) {
@@ -119,9 +119,7 @@ pub fn forget(folder: &Path) -> anyhow::Result<()> {
 pub fn read_plan<T: serde::de::DeserializeOwned>(path: &Path) -> anyhow::Result<Option<T>> {
     let bytes = crate::machine::files::read(path)?;
     let plan = bytes.map(|bytes| serde_json::from_slice(&bytes)).transpose();
-    plan.with_context(|| {
-        format!("the rescue's plan {} is damaged: see docs/operations/failed-entries.md", path.display())
-    })
+    plan.with_context(|| format!("the rescue's plan {} is damaged: see docs/operator/recovery.md", path.display()))
 }
 
 pub fn write_plan(folder: &Path, plan: &impl serde::Serialize) -> anyhow::Result<()> {

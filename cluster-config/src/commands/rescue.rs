@@ -68,7 +68,7 @@ impl Program {
 /// data folders and run the restored store.
 pub async fn rescue(mut cluster: Cluster, from: Option<&Path>, is_forced: bool) -> anyhow::Result<()> {
     if let Some(node) = cluster.layout.catalogs.iter().find(|node| !cluster.is_local(&node.name)) {
-        anyhow::bail!("{} runs on another machine: see \"By hand\" in docs/operations/failed-entries.md", node.name);
+        anyhow::bail!("{} runs on another machine: see \"By hand\" in docs/operator/recovery.md", node.name);
     }
     let lock = lock_within(&cluster.run_dir.join("rescue.lock"), LOCK_TIMEOUT)?;
     let lock = lock.context("another rescue runs: wait for it")?;

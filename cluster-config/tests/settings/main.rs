@@ -1,4 +1,4 @@
-//! Compares docs/settings.md and the comments of the included layouts with the parsers. It is in this package because
+//! Compares docs/operator/configuration.md and the comments of the included layouts with the parsers. It is in this package because
 //! that has both the parser of layouts and that of tokens.
 
 mod page;
@@ -25,8 +25,12 @@ fn the_settings_page_has_exactly_the_keys_of_the_parsers() {
     }
     let documented = BTreeSet::from_iter(rows().iter().map(|row| (row.table.to_owned(), row.key.to_owned())));
     assert_eq!(documented.len(), rows().len(), "a key has two rows");
-    assert_eq!(known.difference(&documented).next(), None, "add this key to docs/settings.md");
-    assert_eq!(documented.difference(&known).next(), None, "no parser knows this key of docs/settings.md");
+    assert_eq!(known.difference(&documented).next(), None, "add this key to docs/operator/configuration.md");
+    assert_eq!(
+        documented.difference(&known).next(),
+        None,
+        "no parser knows this key of docs/operator/configuration.md"
+    );
 }
 
 #[test]
@@ -74,7 +78,7 @@ fn the_settings_page_names_the_servers_that_apply_restarts() {
 
 #[test]
 fn the_examples_of_settings_parse() {
-    let examples = [examples(SETTINGS), examples(include_str!("../../../docs/configuration.md"))].concat();
+    let examples = examples(SETTINGS);
     assert!(examples.len() > 5, "the examples are not found");
     let replica = "[[catalog]]\nid = 1\nclient = '127.0.0.1:1'\npeer = '127.0.0.1:2'";
     for example in examples {

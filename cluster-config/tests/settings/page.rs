@@ -1,6 +1,6 @@
-//! Reads the tables and examples of docs/settings.md.
+//! Reads the tables and examples of docs/operator/configuration.md.
 
-pub const SETTINGS: &str = include_str!("../../../docs/settings.md");
+pub const SETTINGS: &str = include_str!("../../../docs/operator/configuration.md");
 
 #[derive(Debug)]
 pub struct Row {

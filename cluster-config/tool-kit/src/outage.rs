@@ -12,7 +12,7 @@ use self::sighting::{Sighting, is_led};
 /// The code of a replica's finding that the store is closed.
 pub const STORE_CLOSED: &str = "store_closed";
 /// How to reopen a closed store.
-pub const REOPEN: &str = "work through \"After a restore\" in docs/operations/backup.md, then run catalogctl reopen";
+pub const REOPEN: &str = "work through \"After a restore\" in docs/operator/recovery.md, then run catalogctl reopen";
 
 /// Whether the store is closed according to the most advanced of `replicas`, each with its applied revision and its
 /// findings. The others may not have applied the reopening yet.

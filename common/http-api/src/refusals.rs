@@ -1,7 +1,7 @@
 //! Every refusal of the HTTP interface, each declared once in the file of its topic.
 //!
-//! The response, the OpenAPI description, the tables of `docs/api/errors.md`, the labels of metrics and the advice of
-//! catalogctl are all derived from the declaration. `docs/extending.md` has the steps for a new refusal.
+//! The response, the OpenAPI description, the tables of `docs/developer/errors.md`, the labels of metrics and the advice of
+//! catalogctl are all derived from the declaration. `docs/contributor/extending.md` has the steps for a new refusal.
 
 mod access;
 mod baskets;
@@ -39,7 +39,7 @@ pub(crate) const UNREADABLE: &str = "the request took effect, but this server is
 pub(crate) const BLOCKED: &str = "the store's operator has blocked this request, because it triggers a bug in the \
     store. This attempt did nothing, but an earlier one may have taken effect. Do not retry it: contact the operator";
 
-/// The topics in the order of their tables in `docs/api/errors.md`.
+/// The topics in the order of their tables in `docs/developer/errors.md`.
 const TOPICS: [Topic; 11] = [
     requests::TOPIC,
     access::TOPIC,

@@ -34,7 +34,7 @@ pub fn is_unready(state: &str) -> bool {
     matches!(state, STARTING | STALLED | SICK | HALTED | UNREADY)
 }
 
-/// Something that needs an operator's attention. `docs/api/status.md` lists the codes.
+/// Something that needs an operator's attention. `docs/operator/monitoring.md` lists the codes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
     pub code: String,

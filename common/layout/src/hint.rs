@@ -23,8 +23,7 @@ pub const ADDRESSES: Argument =
 
 /// The environment variable that our container images set.
 const IN_CONTAINER: &str = "CATALOG_STORE_IN_CONTAINER";
-const REPLACE_IN_CONTAINER: &str =
-    "see the steps for containers in docs/operations/failed-entries.md#replace-a-halted-replica";
+const REPLACE_IN_CONTAINER: &str = "see the steps for containers in docs/operator/recovery.md#replace-a-halted-replica";
 const MAKE: &str = "make";
 const PROGRAM: &str = "cluster-config";
 /// The copy of `cluster-config` that `up` installs. It is suggested if the program is not on `PATH`, as with an

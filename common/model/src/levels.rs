@@ -17,7 +17,7 @@ pub fn too_old(peer: &str, level: Option<u8>) -> String {
     let level = level.map(|level| format!(", of level {level}")).unwrap_or_default();
     format!(
         "{peer} runs a release before {PREVIOUS_RELEASE}{level}: upgrade to {PREVIOUS_RELEASE} first, or stop all \
-         servers and start them with the new version; see docs/operations/upgrade.md"
+         servers and start them with the new version; see docs/operator/upgrade.md"
     )
 }
 

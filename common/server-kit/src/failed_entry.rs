@@ -8,7 +8,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 /// The page of the manual that explains how to recover from a log entry that cannot be applied.
-pub const RUNBOOK: &str = "docs/operations/failed-entries.md";
+pub const RUNBOOK: &str = "docs/operator/recovery.md";
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailedEntry {

@@ -3,7 +3,7 @@
 import { spawn } from "node:child_process";
 
 const HOW_TO_INSTALL =
-  "Install the store's wheel catalog-store-server, its Debian package or its tarball (docs/guides/testing.md). Or " +
+  "Install the store's wheel catalog-store-server, its Debian package or its tarball (docs/developer/testing.md). Or " +
   "run `make build` in a clone of catalog-store, and set CATALOG_STORE_BIN to its folder run/built. The programs " +
   "need Linux.";
 

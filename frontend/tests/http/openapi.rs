@@ -206,5 +206,5 @@ async fn every_read_but_a_watch_can_be_linearizable() {
             refused.push(path);
         }
     }
-    assert_eq!(refused, ["/v1/watch"], "docs/api/consistency.md names the exceptions");
+    assert_eq!(refused, ["/v1/watch"], "docs/developer/http.md names the exceptions");
 }

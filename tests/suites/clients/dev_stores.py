@@ -16,7 +16,7 @@ from catalog_store.testing import DevStore, DevStoreError
 from cluster import ROOT, run
 from packages import CLIENTS, OFFLINE
 
-GUIDE = (ROOT / "docs/guides/testing.md").read_text()
+GUIDE = (ROOT / "docs/developer/testing.md").read_text()
 
 
 def blocks(language: str) -> list[str]:

@@ -27,7 +27,7 @@ class Pages(unittest.TestCase):
         self.assertEqual(run(*command).splitlines(), expected)
 
     def test_the_guide_to_an_existing_shop(self) -> None:
-        page = "docs/guides/existing-shop.md"
+        page = "docs/developer/existing-shop.md"
         session = doctest.DocTestParser().get_doctest("\n".join(blocks(page, "pycon")), {}, page, page, 0)
         report: list[str] = []
         runner = doctest.DocTestRunner(verbose=False, optionflags=doctest.ELLIPSIS)
@@ -48,7 +48,7 @@ class Pages(unittest.TestCase):
         self.assertEqual([item.quantity for item in session.globs["copy"].values() if item.sku], [12])
 
     def test_the_route_for_fastapi(self) -> None:
-        item, route = cluster.new_item(), blocks("docs/libraries.md", "py")[0]
+        item, route = cluster.new_item(), blocks("docs/developer/libraries.md", "py")[0]
         program = "from fastapi import FastAPI, testclient; from catalog_store import Store, types\n"
         program += f"app, store = FastAPI(), Store({cluster.URLS})\n{route}\napp.openapi()\n"
         program += f"print(testclient.TestClient(app).get('/products/{item['sku']}').text)"
@@ -56,7 +56,7 @@ class Pages(unittest.TestCase):
 
     def test_the_receiver_and_the_storefront(self) -> None:
         recipes = ROOT / "docs/recipes"
-        for block in blocks("docs/libraries.md", "py")[1:]:
+        for block in blocks("docs/developer/libraries.md", "py")[1:]:
             self.assertIn(block, (recipes / "recipes.py").read_text())
         items = [cluster.new_item(1, topic="Pens", title="Pen", cost=cost) for cost in (3, 1, 2)]
         wanted = {"lines": [{"sku": items[0]["sku"], "quantity": 1}], "customer": "ada"}
@@ -78,7 +78,7 @@ await show(store, "Pens", await show(store, "Pens", null));"""
             self.assertEqual(run(*command, cwd=recipes).splitlines(), [*expected, "3 products", "Pen 3 sold out"])
 
     def test_the_python_programs(self) -> None:
-        for page in ("README.md", "docs/libraries.md"):
+        for page in ("README.md", "docs/developer/libraries.md"):
             program = "".join(blocks(page, "python"))
             self.assert_prints_its_comments(program, sys.executable, "-c", program)
 
@@ -86,6 +86,6 @@ await show(store, "Pens", await show(store, "Pens", null));"""
         folder = Path(tempfile.mkdtemp(prefix="catalog-pages-"))
         self.addCleanup(shutil.rmtree, folder)
         shutil.copytree(ROOT / "frontend/clients/javascript", folder / "node_modules/catalog-store")
-        program = "".join(blocks("docs/libraries.md", "js"))
+        program = "".join(blocks("docs/developer/libraries.md", "js"))
         (folder / "main.mjs").write_text(program)
         self.assert_prints_its_comments(program, "node", folder / "main.mjs")

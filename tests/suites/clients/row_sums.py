@@ -77,7 +77,7 @@ class RowSums(unittest.TestCase):
             self.assertLessEqual({"correction", "warning"}, {entry["kind"] for entry in entries})
             self.assertEqual(net, 349 + 5 * 314 + 300)
 
-        consumer = cluster.ROOT / "docs/api/consumer.py"
+        consumer = cluster.ROOT / "docs/recipes/consumer.py"
         run(sys.executable, consumer, url, "copy.db", cwd=folder, env={**os.environ, "no_proxy": "*"})
         with closing(sqlite3.connect(folder / "copy.db")) as copy:
             on_hand = dict(copy.execute("SELECT item, sum(change) FROM movements GROUP BY item"))

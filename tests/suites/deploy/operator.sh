@@ -8,7 +8,7 @@ source "$here/steps.sh"
 # shellcheck source=tests/suites/deploy/machines.sh
 source "$here/machines.sh"
 
-MANUAL=$scratch/package/usr/share/doc/catalog-store/operations
+MANUAL=$scratch/package/usr/share/doc/catalog-store/operator
 machines=(10.1.0.11 10.1.0.12 10.1.0.13)
 with_ufw=10.1.0.13
 front=https://shop.example:35303
@@ -87,7 +87,7 @@ prepare() {
     on "$1" 'nft add table inet existing'
     if [ "$1" = "$with_ufw" ]; then
         on "$1" 'ufw logging off; ufw allow 22/tcp; ufw --force enable' >/dev/null
-        commands go-live.md 1 | grep ^ufw | sed 's/10.1.0.13;/10.1.0.13 10.1.0.14;/' | follow "$1" >/dev/null
+        commands install.md 1 | grep ^ufw | sed 's/10.1.0.13;/10.1.0.13 10.1.0.14;/' | follow "$1" >/dev/null
     fi
 }
 # Reads the tokens from what `init` has printed, and writes the manual's client.
@@ -95,21 +95,21 @@ learn_tokens() {
     staff=$(grep -oP '^ +staff +\K\w{64}' init.out)
     SHOP_TOKEN=$(grep -oP '^ +shop +\K\w{64}' init.out)
     export SHOP_TOKEN
-    block go-live.md Sell python >example.py
+    block install.md Sell python >example.py
     echo first-order >>sold
 }
 init() {
-    commands go-live.md 1 | grep ^you | follow | tee init.out
-    block go-live.md 1 nft >shop/firewall.nft
+    commands install.md 1 | grep ^you | follow | tee init.out
+    block install.md 1 nft >shop/firewall.nft
     learn_tokens
 }
 # Writes the manual's firewall with one more rule: ssh from any address but $1 gets the statement $2.
-ssh_only_from() { block go-live.md 1 nft | sed "/iif lo/a ip saddr != $1 tcp dport 22 $2" >shop/firewall.nft; }
-drill() { commands go-live.md 3 | follow; }
+ssh_only_from() { block install.md 1 nft | sed "/iif lo/a ip saddr != $1 tcp dport 22 $2" >shop/firewall.nft; }
+drill() { commands install.md 3 | follow; }
 go_live() {
     each prepare
     init >/dev/null
-    commands go-live.md 2 | follow >applied 2>&1 || fail "$(<applied)"
+    commands install.md 2 | follow >applied 2>&1 || fail "$(<applied)"
     drill
     add_item
 }

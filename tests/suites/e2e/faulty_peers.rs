@@ -67,7 +67,7 @@ async fn the_peer_port_refuses_wrong_handshakes() {
     for (purpose, program) in too_old.into_iter().chain([(Purpose::RaftVote, None), (Purpose::Probe, None)]) {
         let hello = Hello { program, ..replica(purpose, 4711) };
         let refused = connect(&node.peer, &hello, TIMEOUT).await.expect_err("too old a release");
-        assert!(refused.to_string().contains("docs/operations/upgrade.md"), "{purpose:?}: {refused}");
+        assert!(refused.to_string().contains("docs/operator/upgrade.md"), "{purpose:?}: {refused}");
     }
     let magic = Hello { magic: *b"HTTP", ..good };
     connect(&node.peer, &magic, TIMEOUT).await.expect_err("another protocol");

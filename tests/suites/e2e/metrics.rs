@@ -1,4 +1,4 @@
-//! `/metrics` of each server: a valid format, exactly the metrics that docs/metrics.md describes, and counters that
+//! `/metrics` of each server: a valid format, exactly the metrics that docs/operator/metrics.md describes, and counters that
 //! move with the work.
 
 use std::collections::BTreeMap;
@@ -7,7 +7,7 @@ use tests::{Options, TestCluster, eventually, metrics::Metrics};
 
 use crate::shop::{BOUGHT, Shop};
 
-const DOCUMENT: &str = include_str!("../../../docs/metrics.md");
+const DOCUMENT: &str = include_str!("../../../docs/operator/metrics.md");
 
 /// The type of each documented metric. `…` in a name stands for each kind of server.
 fn documented() -> BTreeMap<String, &'static str> {
@@ -49,7 +49,7 @@ async fn each_server_has_the_documented_metrics_and_they_move() {
             .map(|(name, kind)| (name.as_str(), *kind))
             .collect();
         assert!(!explained.is_empty(), "the document says nothing about {node}");
-        assert_eq!(told, explained, "what {node} tells, and what docs/metrics.md explains");
+        assert_eq!(told, explained, "what {node} tells, and what docs/operator/metrics.md explains");
     }
     assert!(
         documented

@@ -17,7 +17,7 @@ use tokio::process::{Child, Command};
 
 use crate::shop::Shop;
 
-const GUIDE: &str = include_str!("../../../docs/operations/monitoring.md");
+const GUIDE: &str = include_str!("../../../docs/operator/runbooks.md");
 /// How the four parts of a runbook begin, in their order. The steps are numbered.
 const RUNBOOK_PARTS: [&str; 4] = [
     "\n**What has happened:** ",
@@ -185,7 +185,7 @@ fn each_alert_has_a_test_and_a_runbook_with_all_parts() {
     for rule in rules {
         let name = rule.lines().next().expect("a name");
         assert!(cases.contains(&format!("alertname=\"{name}\"")), "{name} has no test");
-        let link = rule.split_once("/doc/catalog-store/operations/monitoring.md#");
+        let link = rule.split_once("/doc/catalog-store/operator/runbooks.md#");
         let anchor = link.and_then(|(_, rest)| rest.lines().next()).unwrap_or_else(|| panic!("{name} has no link"));
         assert!(GUIDE.contains(&format!("[`{name}`](#{anchor})")), "the guide does not link {name} to #{anchor}");
         let mut rest = runbook(anchor).unwrap_or_else(|| panic!("the guide has no runbook #{anchor} for {name}"));

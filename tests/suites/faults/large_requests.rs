@@ -12,7 +12,7 @@ use tokio::{
     time::timeout,
 };
 
-/// The memory that `docs/operations/sizing.md` gives a front end's unfinished requests, in kilobytes.
+/// The memory that `docs/operator/planning.md` gives a front end's unfinished requests, in kilobytes.
 const ALLOWANCE: u64 = 400_000;
 const TIMEOUT: Duration = Duration::from_secs(120);
 

@@ -16,7 +16,7 @@ fn numbered(text: &str) -> Vec<Vec<&str>> {
 
 #[test]
 fn the_checklist_for_reopening_has_the_same_steps_everywhere() {
-    let manual = read("docs/operations/backup.md");
+    let manual = read("docs/operator/recovery.md");
     let (_, section) = manual.split_once("\n## After a restore").unwrap();
     let mut steps = numbered(section.split("\n## ").next().unwrap());
     assert_eq!(steps.pop().unwrap(), ["Reopen", "the", "store"]);

@@ -1,4 +1,4 @@
-//! The shops of `docs/guides/checkout.md` in the situations that the guide names, over TLS and with a token that may
+//! The shops of `docs/developer/checkout.md` in the situations that the guide names, over TLS and with a token that may
 //! only buy and set prices.
 
 mod restores;
@@ -333,7 +333,7 @@ async fn the_checkout_of_another_token_is_left_alone(shop: &ShopServer) {
 /// The page cannot show anything else than what runs.
 #[test]
 fn the_page_shows_the_files_as_they_are() {
-    let page = read("docs/guides/checkout.md");
+    let page = read("docs/developer/checkout.md");
     for (kind, program) in [("python", "docs/checkout/shop.py"), ("js", "docs/checkout/shop.js")] {
         let program = read(program);
         let start = format!("```{kind}\n");

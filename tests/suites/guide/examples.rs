@@ -1,4 +1,4 @@
-//! Runs the `console` blocks of the API reference and the guides. Each page gets a new store, so it can be read alone.
+//! Runs the `console` blocks of the manual. Each page gets a new store, so it can be read alone.
 //!
 //! `PAGE=holds` runs only the pages whose path contains that text.
 
@@ -26,11 +26,10 @@ async fn mismatches(name: &str) -> Vec<String> {
     wrong
 }
 
-async fn run_pages_in(folder: &str) {
-    let mut pages = pages_in(folder);
+async fn run_pages(mut pages: Vec<String>) {
     pages.retain(|name| !import::NAMES.contains(&name.as_str()));
     pages.retain(|name| !Page::parse(name, &read(name)).expect(name).examples.is_empty());
-    assert!(!pages.is_empty(), "no examples were found in {folder}");
+    assert!(!pages.is_empty(), "no examples were found");
     if !has_curl() {
         return;
     }
@@ -44,11 +43,13 @@ async fn run_pages_in(folder: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_api_reference_prints_what_it_shows() {
-    run_pages_in("docs/api").await;
+async fn the_pages_for_developers_print_what_they_show() {
+    run_pages(pages_in("docs/developer")).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_guides_print_what_they_show() {
-    run_pages_in("docs/guides").await;
+async fn the_pages_for_staff_and_on_monitoring_print_what_they_show() {
+    let mut pages = pages_in("docs/staff");
+    pages.push("docs/operator/monitoring.md".to_owned());
+    run_pages(pages).await;
 }

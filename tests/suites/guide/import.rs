@@ -4,8 +4,8 @@ use tests::{Options, TestCluster};
 
 use crate::{has_curl, matching, page::Page, read, shell::Shell, tour::catalogctl};
 
-const IMPORT: &str = "docs/guides/import.md";
-const MOVING_IN: &str = "docs/guides/moving-in.md";
+const IMPORT: &str = "docs/staff/import.md";
+const MOVING_IN: &str = "docs/developer/moving-in.md";
 pub const NAMES: [&str; 2] = [IMPORT, MOVING_IN];
 
 fn products_of(name: &str) -> String {

@@ -1,16 +1,16 @@
-//! Runs the consumer of `docs/api/journal.md`.
+//! Runs the consumer of `docs/developer/journal.md`.
 
 use serde_json::json;
 use tests::{Client, Options, TestCluster};
 
 use crate::{file, has, read, shell::Shell};
 
-const CONSUMER: &str = "docs/api/consumer.py";
+const CONSUMER: &str = "docs/recipes/consumer.py";
 const SQL: &str = "import sqlite3, sys; print(sqlite3.connect('copy.db').execute(sys.argv[1]).fetchall())";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_consumer_copies_each_entry_once_although_it_crashes() {
-    assert!(read("docs/api/journal.md").contains(&read(CONSUMER)), "the page shows another program");
+    assert!(read("docs/developer/journal.md").contains(&read(CONSUMER)), "the page shows another program");
     if !has("python3", "python3") {
         return;
     }

@@ -19,7 +19,8 @@ fn lacks_key(command: &str) -> bool {
 #[test]
 fn every_order_of_the_readme_and_the_guides_has_a_key() {
     let mut wrong = Vec::new();
-    for name in pages_in("docs/guides").iter().map(String::as_str).chain(["README.md"]) {
+    let pages = [pages_in("docs/developer"), pages_in("docs/staff")].concat();
+    for name in pages.iter().map(String::as_str).chain(["README.md"]) {
         let examples = Page::parse(name, &read(name)).expect(name).examples;
         wrong.extend(examples.iter().filter(|one| lacks_key(&one.command)).map(|one| format!("{name}:{one}")));
     }

@@ -4,8 +4,8 @@ use crate::{file, pages_in, read};
 
 const OTHER_PAGES: [&str; 6] =
     ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "tests/README.md"];
-/// The manual's tables of contents.
-const INDEXES: [&str; 3] = ["docs/index.md", "docs/http.md", "docs/operating.md"];
+/// The manual's table of contents.
+const INDEX: &str = "docs/index.md";
 
 /// The targets of a page's links `[text](target)`, including pictures.
 fn links(text: &str) -> Vec<&str> {
@@ -51,12 +51,12 @@ fn all_links_have_a_target() {
 }
 
 #[test]
-fn every_page_is_in_a_table_of_contents() {
-    let indexes = INDEXES.map(read).concat();
-    let listed: Vec<_> = links(&indexes).into_iter().map(|target| format!("docs/{target}")).collect();
+fn every_page_is_in_the_table_of_contents() {
+    let index = read(INDEX);
+    let listed: Vec<_> = links(&index).into_iter().map(|target| format!("docs/{target}")).collect();
     let mut missing = pages_in("docs");
-    missing.retain(|page| page != INDEXES[0] && !listed.contains(page));
-    assert!(missing.is_empty(), "add these to one of {INDEXES:?}: {missing:?}");
+    missing.retain(|page| page != INDEX && !listed.contains(page));
+    assert!(missing.is_empty(), "add these to {INDEX}: {missing:?}");
 }
 
 #[test]
@@ -67,8 +67,8 @@ fn a_broken_link_is_found() {
         ["one-two", "get-v1items-pages-and-more"]
     );
     assert_eq!(broken("README.md", "https://www.apache.org/"), None);
-    assert_eq!(broken("docs/operating.md", "metrics.md"), None);
-    assert_eq!(broken("tests/README.md", "../docs/metrics.md"), None);
+    assert_eq!(broken("docs/operator/monitoring.md", "metrics.md"), None);
+    assert_eq!(broken("tests/README.md", "../docs/operator/metrics.md"), None);
     assert!(broken("README.md", "docs/nothing.md").is_some());
-    assert!(broken("README.md", "docs/metrics.md#no-such-heading").is_some());
+    assert!(broken("README.md", "docs/operator/metrics.md#no-such-heading").is_some());
 }

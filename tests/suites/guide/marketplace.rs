@@ -1,4 +1,4 @@
-//! Runs the connector of `docs/guides/marketplace.md` against a mock marketplace. The tests are in `marketplace/`.
+//! Runs the connector of `docs/developer/channels.md` against a mock marketplace. The tests are in `marketplace/`.
 
 use std::process::Stdio;
 

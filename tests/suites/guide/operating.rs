@@ -1,4 +1,4 @@
-//! Walks the pages of `docs/operations` that somebody needs at night, on one machine: upgrade, back up and restore, and
+//! Walks the pages of `docs/operator` that somebody needs at night, on one machine: upgrade, back up and restore, and
 //! two of three disks gone. Also runs its nginx configuration, and a restart with a broken file.
 
 use std::{fs, path::Path};
@@ -14,7 +14,8 @@ use tokio::process::Command;
 
 use crate::{read, shell::Shell, tour::make};
 
-const BACKUP: &str = "docs/operations/backup.md";
+const BACKUP: &str = "docs/operator/backup.md";
+const RECOVERY: &str = "docs/operator/recovery.md";
 /// The backup in the examples.
 const EXAMPLE: &str = "backups/bookshop-20261224T014140Z-812334.backup";
 
@@ -60,7 +61,7 @@ impl Reader {
     async fn reopen(&self) {
         Shop::new(&self.cluster).buy(1).await.expect(503);
         let command = "run/built/catalogctl reopen";
-        assert!(read(BACKUP).contains(command), "{BACKUP} lacks {command}");
+        assert!(read(RECOVERY).contains(command), "{RECOVERY} lacks {command}");
         self.run(&[format!("{command} --yes")]).await;
     }
 
@@ -82,7 +83,7 @@ async fn buy(shop: &Shop<'_>, times: usize) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restored_backup_has_all_orders_before_it() {
     let take = &blocks(BACKUP, "Make a backup")[0];
-    let put_back = &blocks(BACKUP, "Restore a backup")[0];
+    let put_back = &blocks(RECOVERY, "Restore a backup")[0];
     let reader = Reader::new("back-up").await;
     let shop = Shop::new(&reader.cluster);
     buy(&shop, 5).await;
@@ -104,7 +105,7 @@ async fn a_restored_backup_has_all_orders_before_it() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_disk_of_three_is_enough_for_all_orders() {
-    let rescue = blocks("docs/operations/recovery.md", "The majority").pop().expect("the block for a clone");
+    let rescue = blocks(RECOVERY, "The majority").pop().expect("the block for a clone");
     let reader = Reader::new("rescue").await;
     let shop = Shop::new(&reader.cluster);
     buy(&shop, 5).await;
@@ -123,7 +124,7 @@ async fn one_disk_of_three_is_enough_for_all_orders() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn make_upgrade_restarts_all_and_keeps_all() {
-    assert!(read("docs/operations/upgrade.md").contains("`make upgrade` builds"));
+    assert!(read("docs/operator/upgrade.md").contains("`make upgrade` builds"));
     let reader = Reader::new("upgrade").await;
     let shop = Shop::new(&reader.cluster);
     buy(&shop, 5).await;
@@ -152,7 +153,7 @@ async fn a_restart_with_broken_tokens_stops_no_server() {
 /// A mount point cannot be renamed, so the folder itself must stay.
 #[tokio::test]
 async fn old_data_is_set_aside_inside_the_data_folder() {
-    let steps = blocks(BACKUP, "Restore a backup").pop().expect("the steps on three machines");
+    let steps = blocks(RECOVERY, "Restore a backup").pop().expect("the steps on three machines");
     let step = steps[1].strip_prefix("all$   sudo ").expect("the step that moves the data");
     assert!(step.contains("/var/lib/catalog-store"), "{step}");
     let shell = Shell::new("");
@@ -177,7 +178,7 @@ async fn nginx_sells_through_front_ends_with_tls() {
     let cluster = TestCluster::start("nginx", Options::single().frontends(2).secure()).await;
     let (folder, fronts) = (&cluster.cluster.run_dir, &cluster.cluster.layout.frontends);
     let address = free_addresses(1).expect("a free port").remove(0);
-    let text = read("docs/operations/proxy.md");
+    let text = read("docs/operator/security.md");
     let mut site = text.split("```").find_map(|block| block.strip_prefix("nginx")).expect("the example").to_owned();
     for (example, own) in [
         ("listen 443", format!("listen {address}").as_str()),

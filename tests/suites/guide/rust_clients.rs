@@ -1,4 +1,4 @@
-//! Runs the example of `docs/rust-clients.md`.
+//! Runs the example of `docs/developer/other-languages.md`.
 
 use catalog_client::net::Transport;
 use tests::{Options, TestCluster};
@@ -10,7 +10,10 @@ mod example;
 
 #[test]
 fn the_page_shows_the_example_that_is_run() {
-    assert!(read("docs/rust-clients.md").contains(&read("docs/rust-client.rs")), "the page shows another program");
+    assert!(
+        read("docs/developer/other-languages.md").contains(&read("docs/rust-client.rs")),
+        "the page shows another program"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -79,7 +79,7 @@ pub fn catalogctl(cluster: &TestCluster) -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_example_of_catalogctl_prints_what_the_page_shows() {
-    const NAME: &str = "docs/catalogctl.md";
+    const NAME: &str = "docs/operator/catalogctl.md";
     let cluster = settled_cluster("catalogctl", Options::new()).await;
     let page = Page::parse(NAME, &at(&cluster, &read(NAME))).expect(NAME);
     assert!(page.examples.len() > 8, "the examples of {NAME} are not found");

@@ -172,10 +172,10 @@ fn the_release_check_depends_on_what_it_runs_and_not_on_the_rest() {
         ("faults-secure", "tests/src/faults/", "README.md"),
         ("mutants", "tests/suites/faults/", "tests/suites/page/"),
         ("from-1.2.0", "tests/suites/e2e/upgrades/", "frontend/page/"),
-        ("ci-test", "docs/guides/", "run/"),
-        ("ci-long", "frontend/page/", "docs/guides/"),
+        ("ci-test", "docs/staff/", "run/"),
+        ("ci-long", "frontend/page/", "docs/staff/"),
         ("new-clone", "tests/suites/e2e/", "tests/suites/deploy/"),
-        ("systemd-go-live", "docs/operations/go-live.md", "docs/operations/monitoring.md"),
+        ("systemd-go-live", "docs/operator/install.md", "docs/operator/monitoring.md"),
         ("bench", "tests/tools/bench/", "docs/benchmarks.md"),
     ] {
         assert!(depends(stage, used) && !depends(stage, unused), "{stage}");

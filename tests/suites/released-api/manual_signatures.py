@@ -1,4 +1,4 @@
-"""Fails if the table of methods in docs/libraries.md differs from the Python or the JavaScript library."""
+"""Fails if the table of methods in docs/developer/libraries.md differs from the Python or the JavaScript library."""
 
 import re
 import sys
@@ -26,7 +26,7 @@ class Signature:
 
 
 def shown() -> Iterator[tuple[str, Signature]]:
-    section = (ROOT / "docs/libraries.md").read_text().split("\n## Methods\n")[1].split("\n#")[0]
+    section = (ROOT / "docs/developer/libraries.md").read_text().split("\n## Methods\n")[1].split("\n#")[0]
     group = ""
     for first, methods in re.findall(r"^\|(.*?)\|(.*?)\|", section, re.M):
         if first.strip():
@@ -94,4 +94,4 @@ def faults() -> Iterator[str]:
 
 if __name__ == "__main__":
     if found := sorted(faults()):
-        sys.exit("\n".join(["correct the table of methods in docs/libraries.md (? means optional):", *found]))
+        sys.exit("\n".join(["correct the table of methods in docs/developer/libraries.md (? means optional):", *found]))

@@ -2,7 +2,7 @@
 //! server.
 //!
 //! The requests come from the document, so new ones are tried by themselves. The expected rights are copied from
-//! `docs/security.md`, and not from the document, which is derived from the code under test.
+//! `docs/operator/security.md`, and not from the document, which is derived from the code under test.
 
 use serde_json::{Value, json};
 use tests::{Options, TestCluster};

@@ -1,1 +1,1 @@
-"""Times each feature through each interface, on stores of two sizes. docs/benchmarking.md describes it."""
+"""Times each feature through each interface, on stores of two sizes. docs/contributor/benchmarking.md describes it."""

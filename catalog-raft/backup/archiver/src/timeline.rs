@@ -111,7 +111,7 @@ impl<'a> Session<'a> {
         let _ = self.is_over.set(());
         bail!(
             "history {} has ended, because the store's disks were rolled back: see \"After a rollback\" in \
-             docs/operations/archive.md",
+             docs/operator/backup.md",
             self.id
         )
     }
@@ -189,7 +189,7 @@ pub fn replaced(history: &History, all: &[History]) -> Option<String> {
 pub fn rolled_back(old: HistoryId) -> String {
     format!(
         "the store's disks were rolled back, so it lacks orders and erasures of history {old}: see \"After a rollback\" in \
-         docs/operations/archive.md"
+         docs/operator/backup.md"
     )
 }
 

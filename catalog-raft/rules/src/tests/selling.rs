@@ -285,7 +285,7 @@ fn holds_beyond_the_limit_take_the_place_of_ended_ones_or_are_refused_for_now() 
     assert_eq!(shop.stock(), (7, 2));
 }
 
-/// 500,000 holds must fit into the memory of a replica. docs/operations/sizing.md has the figure.
+/// 500,000 holds must fit into the memory of a replica. docs/operator/planning.md has the figure.
 #[test]
 fn a_hold_takes_little_memory() {
     const COUNT: u64 = 10_000;

@@ -14,7 +14,7 @@ layout's table [archive] says where the archive is, and to which age keys it is 
 A bucket's credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from the file that AWS_SHARED_CREDENTIALS_FILE names. \
 AWS_REGION and AWS_ENDPOINT_URL locate the bucket. If the environment has no credentials, they are read from archive.env beside the layout.
 
-See \"Continuous backup\", docs/operations/archive.md in the manual.";
+See \"Continuous backup\", docs/operator/backup.md in the manual.";
 
 /// The subcommands of `archive`.
 #[derive(Debug, Clone, Subcommand)]

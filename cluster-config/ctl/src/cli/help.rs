@@ -9,11 +9,11 @@ catalogctl cannot restore. For a restore or disaster recovery, use these program
   cluster-config rescue                     brings back a store that has halted, or has lost most of its disks
   catalog-raft --recover URL FILE           writes a backup from the archive, up to any time or revision
   catalog-raft --rescue FOLDER FILE         writes a backup from the disk of a stopped replica
-Read the steps first: \"When something is lost\", docs/operations/recovery.md in the manual.";
+Read the steps first: \"When something is lost\", docs/operator/recovery.md in the manual.";
 
 pub(super) const DISTRIBUTE: &str = "\
 These commands change the files that the layout names. If the servers run on other machines, run cluster-config apply afterwards, or
-copy the files there. No restart is needed. See docs/security.md in the manual.";
+copy the files there. No restart is needed. See docs/operator/security.md in the manual.";
 
 pub(super) const BUY: &str = "\
 Place an order. If any item is out of stock, nothing is bought.

@@ -48,7 +48,7 @@ up to 1,000, and each part is applied as a whole or not at all. If a part fails,
 After an interruption, run the same command again: the import continues where it stopped, and no row takes effect twice. It keeps its \
 progress in FILE.import-progress and FILE.import-plan. When it is complete, FILE.undo remains, with which catalogctl undo FILE takes it back.
 
-See docs/guides/import.md and docs/item-files.md in the manual.";
+See docs/staff/import.md and docs/staff/item-files.md in the manual.";
 
 pub(super) const UNDO: &str = "\
 Take back an import, or a change of several items.
@@ -59,7 +59,7 @@ Whatever cannot be taken back is listed and left.
 
 An interrupted import can be undone too. After an interrupted undo, run it again: it takes effect once.
 
-See docs/guides/import.md in the manual.";
+See docs/staff/import.md in the manual.";
 
 /// Arguments of `undo`.
 #[derive(Debug, Args)]

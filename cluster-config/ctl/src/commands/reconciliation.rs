@@ -56,7 +56,7 @@ pub fn warn_of_differences(books: &Reconciliation) {
     if books.difference_count > 0 {
         warn(format_args!(
             "the books have {}. The data can be restored all the same. For the next steps, see \
-             \"Reconciliation\", docs/operations/backup.md in the manual",
+             \"Reconciliation\", docs/operator/backup.md in the manual",
             counted(books.difference_count, "difference")
         ));
     }

@@ -5,7 +5,7 @@ use http_api::json::{Shop, ShopChange};
 use super::{Tools, body};
 use crate::{failure::Failure, http::StoreRequest, key, output::note, prompt};
 
-/// The steps of "After a restore" in `docs/operations/backup.md`.
+/// The steps of "After a restore" in `docs/operator/recovery.md`.
 const CHECKLIST: &str = "\
 The store is closed, because it was restored and has forgotten what happened after the backup. Before you reopen it:
   1. Enter the lost orders again, or their units are sold twice: resend the later payments, or use catalogctl buy --lost
@@ -16,7 +16,7 @@ The store is closed, because it was restored and has forgotten what happened aft
   4. Resume the webhooks, after repeating any later removal, change or rotation of a secret.
   5. Reset programs that follow the store: copies of changed items, and consumers of the journal.
   6. Check the tokens that the restore has listed.
-The details are under \"After a restore\" in docs/operations/backup.md.";
+The details are under \"After a restore\" in docs/operator/recovery.md.";
 
 pub async fn reopen(tools: &mut Tools, has_consent: bool) -> Result<(), Failure> {
     let shop = tools.shop(true).await?;

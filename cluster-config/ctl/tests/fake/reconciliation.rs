@@ -131,7 +131,7 @@ fn peak_mb(process: u32) -> u64 {
     peak.trim_end_matches("kB").trim().parse::<u64>().unwrap() * 1024 / 1_000_000
 }
 
-/// With `RECONCILED_ORDERS`, this is the measurement in docs/operations/backup.md.
+/// With `RECONCILED_ORDERS`, this is the measurement in docs/operator/backup.md.
 #[test]
 fn many_orders_reconcile_through_a_pipe() {
     let orders = std::env::var("RECONCILED_ORDERS").map_or(10_000, |text| text.parse().unwrap());

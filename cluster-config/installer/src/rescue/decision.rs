@@ -133,7 +133,7 @@ impl<'a> Survey<'a> {
             Ok(archived) if archived <= revision => {}
             Ok(archived) if self.found.failed.is_none() => bail!(
                 "the archive reaches revision {archived}, and the folder of {} only {revision}. Restore the archive \
-                 instead, which has more orders: see \"Everything\" in docs/operations/recovery.md",
+                 instead, which has more orders: see \"Everything\" in docs/operator/recovery.md",
                 self.source
             ),
             Ok(archived) => {

@@ -159,7 +159,7 @@ impl Call {
             }
             _ if !self.lacks.price || !action.sets_prices() => return Ok(()),
             _ if has_total_or_discount(action) => ("a total or a discount needs a token that may price", "price"),
-            // `docs/security.md` promises that this refusal names `edit`.
+            // `docs/operator/security.md` promises that this refusal names `edit`.
             _ => ("a line with unit_cost needs a token that may edit, or the right price", "edit"),
         };
         let refuse = |refusal: &refusals::Refusal| {

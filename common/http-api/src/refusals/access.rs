@@ -13,7 +13,7 @@ refusals! {
 
     TOKEN_NEEDED = 401 "token-needed" {
         operations: "GUARDED getAccess",
-        meaning: "The request has no [token](../security.md#tokens), or an unknown one.",
+        meaning: "The request has no [token](../operator/security.md#tokens), or an unknown one.",
         remedy: "Retry with a token that has the right named in `right`.",
         catalogctl: "this needs a valid token that may {right}: give one in CATALOG_STORE_TOKEN, or with --token",
     }
@@ -28,7 +28,7 @@ refusals! {
     NOT_OWNER = 403 "not-owner" {
         operations: "placeOrder getOrder returnUnits refundOrder cancelOrder holdUnits getHold extendHold releaseHold \
             buyHold listShipments",
-        meaning: "Another token [owns](../security.md#the-owner-of-an-order) the order or hold that has this id or this \
+        meaning: "Another token [owns](../operator/security.md#the-owner-of-an-order) the order or hold that has this id or this \
             key. It exists, and nothing was done.",
         remedy: "Look it up with a token that may `read`. Refund nothing and use no new key before you know whose it is.",
         (Plain(Outcome::NotOwner(NotOwner { has_key: true, .. }))) => []
@@ -41,8 +41,8 @@ refusals! {
     FOREIGN_PAGE = 403 "foreign-page" {
         operations: "GUARDED",
         meaning: "A web page of another site sent the request, or it has no token and \
-            [an unknown host name](cors.md#unknown-host-names).",
-        remedy: "If the site is yours, [add it to `allowed_origins`](cors.md#allowed-origins).",
+            [an unknown host name](http.md#unknown-host-names).",
+        remedy: "If the site is yours, [add it to `allowed_origins`](http.md#allowed-origins).",
     }
 
     FETCHED_AHEAD = 403 "fetched-ahead" {

@@ -20,7 +20,7 @@ refusals! {
 
     TOO_MANY_ROWS = 422 "too-many-rows" {
         operations: "placeOrder holdUnits buyHold reportOrder",
-        meaning: "The order would have more than 300 [rows](baskets.md#two-views-of-an-order).",
+        meaning: "The order would have more than 300 [rows](orders.md#two-views-of-an-order).",
         remedy: "Split it into several orders.",
         (Basket(BasketFault::TooManyRows, _)) => []
             "the order would have more than {MAX_ROWS} rows, one for each part and price, and nothing was done: split \
@@ -94,7 +94,7 @@ refusals! {
 
     ITEM_IS_FEE = 409 "item-is-fee" {
         operations: "changeItem countStock countStocks",
-        meaning: "You tried to turn on `tracked` or `requires_shipping` for a [fee](baskets.md#postage-and-fees).",
+        meaning: "You tried to turn on `tracked` or `requires_shipping` for a [fee](orders.md#postage-and-fees).",
         remedy: "Set `fee` to false first, if the item is goods.",
         (Basket(BasketFault::FeeHasNoStock, refusal)) => []
             "{} cannot be a fee and also be tracked or shipped, and nothing was done: turn fee off if it is goods",

@@ -7,7 +7,7 @@ use super::{declaration::refusals, subjects::item_at};
 refusals! {
     VERSION_CONFLICT = 409 "version-conflict" {
         operations: "reportOrder",
-        meaning: "The store already has this `version` of the [channel's order](channels.md) with other content, or \
+        meaning: "The store already has this `version` of the [channel's order](channels.md#orders-of-other-channels) with other content, or \
             has the order in another currency.",
         remedy: "For other content, send a higher `version`. For another currency, send the order's first currency, \
             with `unit_cost` on each line.",

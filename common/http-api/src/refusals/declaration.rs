@@ -15,9 +15,9 @@ pub struct Refusal {
     /// The OpenAPI operations that can respond with this refusal, separated by spaces: operation ids, or the groups
     /// `STORE`, `GUARDED`, `WRITES`, `BODIES` and `TYPED_BODIES`.
     pub operations: &'static str,
-    /// What happened, in Markdown whose links are relative to `docs/api`.
+    /// What happened, in Markdown whose links are relative to `docs/developer`.
     pub meaning: &'static str,
-    /// What the client should do next, in Markdown whose links are relative to `docs/api`.
+    /// What the client should do next, in Markdown whose links are relative to `docs/developer`.
     pub remedy: &'static str,
     /// What catalogctl prints instead of the HTTP message: the first template whose fields the response has. `{name}`
     /// inserts a field, and `{?name}` only requires the field.
@@ -69,7 +69,7 @@ impl<'a> Cause<'a> {
     }
 }
 
-/// The refusals that one file declares. They form one table of `docs/api/errors.md`.
+/// The refusals that one file declares. They form one table of `docs/developer/errors.md`.
 pub(super) struct Topic {
     pub refusals: &'static [&'static Refusal],
     /// Finds the refusal of a cause without formatting its message, which metrics do not need.

@@ -35,7 +35,7 @@ refusals! {
         operations: "placeOrder holdUnits buyHold",
         meaning: "More units of `item_number` were `wanted` than are `left`. `lines` lists every line that is short. \
             `held` counts the reserved units, which may become free again; the `waiting` customers get them first.",
-        remedy: "Offer the customer fewer units, or a place in the [waiting list](../guides/limited-sale.md).",
+        remedy: "Offer the customer fewer units, or a place in the [waiting list](limited-sale.md).",
         catalogctl: "{detail}; catalogctl show {kit} lists the parts",
         catalogctl: "{?is_worth_waiting}{detail}: held units may come back, and catalogctl hold --wait joins the list \
             for them",

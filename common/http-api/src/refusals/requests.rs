@@ -59,7 +59,7 @@ refusals! {
 
     ERASURE_UNCONFIRMED = 409 "erasure-unconfirmed" {
         operations: "changeShop",
-        meaning: "`preview` shows what [`erase_after_days`](../guides/erasure.md#erase-old-orders-automatically) would \
+        meaning: "`preview` shows what [`erase_after_days`](erasure.md#erase-old-orders-automatically) would \
             erase.",
         remedy: "Check it, then add `\"confirm_erasure\": true`.",
     }
@@ -150,7 +150,7 @@ refusals! {
     EXPIRED = 422 "expired" {
         operations: "WRITES",
         meaning: "The request is too old for duplicate detection: the store can no longer tell whether it is a retry.",
-        remedy: "[Check whether it took effect](idempotency.md#how-long-keys-are-remembered). If not, send it with a \
+        remedy: "[Check whether it took effect](http.md#how-long-keys-are-remembered). If not, send it with a \
             new key.",
         (Plain(Outcome::Expired)) => []
             "the request is too old for duplicate detection, and this attempt did nothing: check whether it took \
@@ -160,7 +160,7 @@ refusals! {
     REQUEST_BLOCKED = 422 "request-blocked" {
         operations: "WRITES",
         meaning: "The request triggers a bug in the store, so the operator has [blocked \
-            it](../operations/failed-entries.md#blocked-requests).",
+            it](../operator/recovery.md#blocked-requests).",
         remedy: "Do not retry; tell the operator. If an earlier attempt had no response, look up whether that took \
             effect.",
         catalogctl: "{detail}. catalogctl status lists the blocked requests",

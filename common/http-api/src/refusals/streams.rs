@@ -7,7 +7,7 @@ use super::declaration::refusals;
 refusals! {
     COMPACTED = 410 "compacted" {
         operations: "watchItems",
-        meaning: "You asked to [watch](watch.md) from a revision that is no longer kept, or that the store has not \
+        meaning: "You asked to [watch](journal.md#watching-changes) from a revision that is no longer kept, or that the store has not \
             reached. `oldest` is the oldest kept revision.",
         remedy: "Read your items again, and watch from the `revision` of that response.",
     }
@@ -16,7 +16,7 @@ refusals! {
         operations: "listChangedItems readJournal addWebhook seekWebhook",
         meaning: "The store was restored from a backup, and your cursor's position no longer exists.",
         remedy: "In the [journal](journal.md#after-a-restore-cursor-gone), undo what you copied after `resume_after`, \
-            and continue there. For [changed items](changes.md), start over.",
+            and continue there. For [changed items](journal.md#changed-items), start over.",
         catalogctl: "{?resumes_at_start}the journal has no entry with this cursor, which may be from another store or \
             another restore: discard all that you read, and start from the beginning, without --after",
         catalogctl: "the journal has no entry with this cursor, as after a restore from a backup: discard what you \

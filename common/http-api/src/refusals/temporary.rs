@@ -18,7 +18,7 @@ refusals! {
         operations: "WRITES listItems countItems listChangedItems previewImport exportItems listOrders getRetention \
             previewErasure listHolds countHolds readJournal getSales getPastStock listWebhooks getWebhook \
             exportOrders exportSales exportStock",
-        meaning: "The request uses a feature that needs a finished [upgrade](../operations/upgrade.md#levels). Nothing \
+        meaning: "The request uses a feature that needs a finished [upgrade](../operator/upgrade.md#levels). Nothing \
             was done, and the key is still unused.",
         remedy: "Retry after the operator has run `catalogctl upgrade finish`.",
         (Plain(Outcome::UpgradeRequired { .. })) => []
@@ -34,7 +34,7 @@ refusals! {
 
     RATE_EXCEEDED = 429 "rate-exceeded" {
         operations: "GUARDED",
-        meaning: "The token has exceeded its [rate limit](../security.md#rights). This attempt did nothing.",
+        meaning: "The token has exceeded its [rate limit](../operator/security.md#rights). This attempt did nothing.",
         remedy: "Retry more slowly, or use batches: a batch counts as one request.",
     }
 
@@ -56,14 +56,14 @@ refusals! {
 
     INDEX_NOT_READY = 503 "index-not-ready" {
         operations: "listOrders eraseCustomer readJournal getSales exportOrders exportSales",
-        meaning: "The query needs the [order indexes](sales.md#while-indexes-are-built), which are still being built. \
+        meaning: "The query needs the [order indexes](reports.md#while-indexes-are-built), which are still being built. \
             `percent` is the progress.",
         remedy: "Retry. Sales are not affected.",
     }
 
     STORE_CLOSED = 503 "store-closed" {
         operations: "placeOrder holdUnits buyHold shipUnits",
-        meaning: "The store is [closed](../operations/backup.md#after-a-restore), because it was restored and lacks the \
+        meaning: "The store is [closed](../operator/recovery.md#after-a-restore), because it was restored and lacks the \
             latest sales. This attempt did nothing, and the key is still unused.",
         remedy: "Retry after the operator has run `catalogctl reopen`. To enter what the restore has lost, add `?lost=true`.",
         catalogctl: "the store is closed after a restore, and nothing was done: add --lost if the restore has lost this \

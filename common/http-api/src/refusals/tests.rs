@@ -66,7 +66,7 @@ fn a_description_has_the_text_of_its_links() {
 #[test]
 fn the_tables_of_errors_in_the_manual_are_the_declared_ones() {
     const HEAD: &str = "| status | code | what happened | what to do |\n|---|---|---|---|\n";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/api/errors.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/developer/errors.md");
     let page = std::fs::read_to_string(path).unwrap();
     let mut parts = page.split(HEAD);
     let mut expected = parts.next().unwrap().to_owned();

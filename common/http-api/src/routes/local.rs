@@ -111,7 +111,7 @@ async fn ready(call: Call) -> Handled {
 
 /// Returns metrics for Prometheus
 ///
-/// docs/metrics.md explains each metric.
+/// docs/operator/metrics.md explains each metric.
 #[utoipa::path(
     get, path = "/metrics", operation_id = "getMetrics", tag = "server",
     responses((

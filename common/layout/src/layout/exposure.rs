@@ -32,7 +32,7 @@ impl Layout {
         let file = self.file.as_ref().map_or_else(|| "the layout".into(), |file| file.to_string_lossy());
         Error::Invalid(format!(
             "{what}, beyond loopback, where anybody could read the customers' data and change prices. Either {remedy} \
-             (docs/operations/tls.md), or put `insecure = true` at the top of {file} if you trust everybody on that network"
+             (docs/operator/security.md), or put `insecure = true` at the top of {file} if you trust everybody on that network"
         ))
     }
 

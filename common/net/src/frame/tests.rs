@@ -77,7 +77,7 @@ fn hello(purpose: Purpose, level: Option<u8>) -> Hello {
 fn a_hello_of_too_old_a_release_gets_the_steps() {
     for purpose in Purpose::ALL {
         let why = hello(purpose, Some(OLDEST_LIVE_LEVEL - 1)).why_too_old().unwrap();
-        assert!(why.starts_with("here (version 0.7.0)") && why.ends_with("docs/operations/upgrade.md"), "{why}");
+        assert!(why.starts_with("here (version 0.7.0)") && why.ends_with("docs/operator/upgrade.md"), "{why}");
         assert_eq!(hello(purpose, Some(OLDEST_LIVE_LEVEL)).why_too_old(), None);
         let is_of_client = matches!(purpose, Purpose::Client | Purpose::Watch | Purpose::Backup);
         assert_eq!(hello(purpose, None).why_too_old().is_none(), is_of_client, "{purpose:?}");

@@ -1,1 +1,1 @@
-"""Keeps the stock of a django-oscar shop in catalog-store. See docs/guides/existing-shop.md."""
+"""Keeps the stock of a django-oscar shop in catalog-store. See docs/developer/existing-shop.md."""

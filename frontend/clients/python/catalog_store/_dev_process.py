@@ -11,7 +11,7 @@ import tempfile
 import time
 
 HOW_TO_INSTALL = (
-    "Install the store's wheel catalog-store-server, its Debian package or its tarball (docs/guides/testing.md). Or "
+    "Install the store's wheel catalog-store-server, its Debian package or its tarball (docs/developer/testing.md). Or "
     "run `make build` in a clone of catalog-store, and set CATALOG_STORE_BIN to its folder run/built. The programs "
     "need Linux."
 )

@@ -8,7 +8,7 @@ import { checkField, invalid } from "../ui/fields.js";
 import { patch } from "../store/live.js";
 import { button } from "../ui/widgets.js";
 
-/** The steps of "After a restore" in docs/operations/backup.md. */
+/** The steps of "After a restore" in docs/operator/recovery.md. */
 const CHECKLIST = [
   ["Enter the lost orders again.", "Their units count as unsold. Have checkouts and connectors resend theirs, and enter the others under Orders."],
   ["Repeat later erasures.", "The erased customers are back. Check the setting of erasure by age."],

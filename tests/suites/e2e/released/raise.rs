@@ -44,7 +44,7 @@ async fn one_replica_serves_nothing_two_are_enough_and_the_third_may_come_late()
     cluster.status("catalog-1").await;
     for path in ["/readyz", "/v1/items/1", "/v1/items", "/v1/items?topic=Books"] {
         let refused = shop.get_at("catalog-1", path).await.expect(503).text();
-        assert!(refused.contains("docs/operations/upgrade.md"), "{path}: {refused}");
+        assert!(refused.contains("docs/operator/upgrade.md"), "{path}: {refused}");
     }
     for path in ["/lookup/1", "/list"] {
         shop.get_at("catalog-1", path).await.expect(503);

@@ -26,7 +26,7 @@ class Listings(ConnectorCase):
         mug = self.item()
         order = self.market.sell(mug)
         order.discount = 10_000
-        [program] = blocks("docs/guides/marketplace.md", "python")
+        [program] = blocks("docs/developer/channels.md", "python")
         alerts: list[str] = []
         program = program.replace("/var/lib/shop/bazaar.json", str(self.path))
         exec(program, {"store": self.store, "market": self.market, "alert": alerts.append})

@@ -1,4 +1,4 @@
-//! A replica's memory for a hold and for a place on a waiting list, which docs/operations/sizing.md gives for sizing.
+//! A replica's memory for a hold and for a place on a waiting list, which docs/operator/planning.md gives for sizing.
 
 use ::tests::{Client, Options, Request};
 use anyhow::ensure;

@@ -1,7 +1,7 @@
 //! Benchmarks the store: against its peers under the same loads, at large sizes, and while replicas fail.
 //!
 //! Peers are configured for durability: they sync before they acknowledge, and they have replicas. The exit status
-//! reports rows that failed, not targets that were missed. `docs/benchmarking.md` describes the method.
+//! reports rows that failed, not targets that were missed. `docs/contributor/benchmarking.md` describes the method.
 
 mod archive;
 mod backup;

@@ -139,9 +139,9 @@ mod tests {
 
     #[test]
     fn every_row_is_documented() {
-        let method = include_str!("../../../../docs/benchmarking.md");
+        let method = include_str!("../../../../docs/contributor/benchmarking.md");
         for (row, _) in &ROWS {
-            assert!(method.contains(&format!("`{row}`")), "docs/benchmarking.md lacks the row {row}");
+            assert!(method.contains(&format!("`{row}`")), "docs/contributor/benchmarking.md lacks the row {row}");
         }
     }
 }

@@ -42,7 +42,7 @@ async fn rows(layout: &Layout) -> Result<Vec<Row>, Failure> {
     let tls = layout
         .tls
         .as_ref()
-        .ok_or_else(|| Failure::refused("the layout has no [tls]: see docs/security.md to set it up"))?;
+        .ok_or_else(|| Failure::refused("the layout has no [tls]: see docs/operator/security.md to set it up"))?;
     let authority = Authority::open(layout).ok();
     if authority.as_ref().is_some_and(|authority| authority.exchange() != Exchange::Done) {
         note("the certificate authority is being replaced: run catalogctl cert new-authority to continue");

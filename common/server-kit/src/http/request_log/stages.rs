@@ -1,4 +1,4 @@
-//! Names for the stages of a request and the causes of its delay. docs/operations/slow-orders.md explains them.
+//! Names for the stages of a request and the causes of its delay. docs/operator/runbooks.md explains them.
 
 use std::time::Duration;
 

@@ -14,7 +14,7 @@ use super::{
     *,
 };
 
-const GUIDE: &str = include_str!("../../../../../docs/operations/slow-orders.md");
+const GUIDE: &str = include_str!("../../../../../docs/operator/runbooks.md");
 const KEY: &str = "0198c5e0-1111-7222-8333-44445eb1f00d";
 
 /// One connection of a server.

@@ -23,7 +23,7 @@ const ORDERS_BEFORE_THE_KILL: usize = 300;
 /// How long a refused replica is watched: longer than a restarted replica needs to catch up.
 const REFUSED_FOR: Duration = Duration::from_secs(3);
 /// The page with the steps, which a refusal must name.
-const UPGRADE_PAGE: &str = "docs/operations/upgrade.md";
+const UPGRADE_PAGE: &str = "docs/operator/upgrade.md";
 
 /// Orders item 1 until the front end is gone, and adds each acknowledged order to `acknowledged`.
 async fn order_until_killed(shop: &Shop<'_>, customer: usize, acknowledged: &RefCell<Vec<Value>>) {
