@@ -82,7 +82,7 @@ PROFILE ?=
 measured := dist
 cost: measured := $(or $(PROFILE),dist)
 bench: measured := $(or $(and $(is_width),$(PROFILE)),dist)
-# DRIVER=loadgen uses our load generator instead of wrk.
+# DRIVER=loadgen uses our load generator instead of wrk and h2load.
 DRIVER ?=
 # Another version for `make bench` and `make cost` to compare with: a release such as 1.4.0, or a folder with its programs.
 BASELINE ?=

@@ -1,4 +1,4 @@
-//! Sends HTTP load with wrk if it is installed, and otherwise with our own load generator.
+//! Sends HTTP load with the tools that anybody can install, wrk and h2load, or else with our own load generator.
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
@@ -25,16 +25,22 @@ pub struct RequestSpec {
     body: Option<String>,
     items: (u64, u64),
     in_turn: bool,
+    has_keys: bool,
 }
 
 impl RequestSpec {
     pub fn get(path: impl Into<String>) -> Self {
-        Self { path: path.into(), body: None, items: (1, 1), in_turn: false }
+        Self { path: path.into(), body: None, items: (1, 1), in_turn: false, has_keys: false }
     }
 
     /// The path must not contain `{item}`.
     pub fn post(path: impl Into<String>, body: String) -> Self {
         Self { body: Some(body), ..Self::get(path) }
+    }
+
+    /// A POST with a new idempotency key each time. Here `{item}` is replaced in the body.
+    pub fn keyed_post(path: impl Into<String>, body: &str) -> Self {
+        Self { has_keys: true, ..Self::post(path, body.to_owned()) }
     }
 
     /// Draws the items at random from this inclusive range.
@@ -52,6 +58,7 @@ impl RequestSpec {
     pub fn requests(&self, address: &str) -> anyhow::Result<Requests> {
         let method = if self.body.is_some() { Method::Post } else { Method::Get };
         let template = Template::new(method, address, &self.path, self.body.as_deref());
+        let template = if self.has_keys { template.with_key() } else { template };
         let order = if self.in_turn { Order::InTurn } else { Order::Uniform };
         let items = format!("{}-{}", self.items.0, self.items.1).parse()?;
         Ok(Requests::new("lookup".parse()?, items, order, template.clone(), template)?)
@@ -62,6 +69,8 @@ impl RequestSpec {
 pub struct Driver {
     folder: Arc<Folder>,
     wrk: Option<PathBuf>,
+    /// For etcd. It is set if `wrk` is, so that both sides of a ratio have the same kind of driver.
+    pub h2load: Option<PathBuf>,
 }
 
 #[derive(Deserialize)]
@@ -86,13 +95,18 @@ end
 "#;
 
 impl Driver {
-    /// Uses wrk if `wrk` is true and the program is installed.
+    /// Uses wrk and h2load if `wrk` is true and both are installed.
     pub fn new(folder: Arc<Folder>, wrk: bool) -> Self {
-        Self { folder, wrk: wrk.then(|| find("wrk")).flatten() }
+        let (wrk, h2load) = find("wrk").zip(find("h2load")).filter(|_| wrk).unzip();
+        Self { folder, wrk, h2load }
+    }
+
+    pub fn has_wrk(&self) -> bool {
+        self.wrk.is_some()
     }
 
     pub fn name(&self) -> &'static str {
-        if self.wrk.is_some() { "wrk" } else { "loadgen" }
+        if self.wrk.is_some() { "wrk and h2load" } else { "loadgen" }
     }
 
     pub async fn run(
@@ -131,7 +145,7 @@ impl Driver {
     }
 }
 
-/// Uses our own load generator, which unlike wrk can send unique keys and count cache hits.
+/// Uses our own load generator, which unlike wrk can count cache hits.
 pub async fn run_loadgen(address: &str, requests: Requests, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
     // Idempotency keys derive from the seed. With the previous seed, the server would only replay stored responses.
     let seed = u64::from(std::time::UNIX_EPOCH.elapsed()?.subsec_nanos());
@@ -145,8 +159,21 @@ pub async fn run_loadgen(address: &str, requests: Requests, connections: u32, se
 
 /// Builds wrk's Lua script. Requests with varying items are built by string concatenation, which is cheapest for wrk.
 fn script(address: &str, spec: &RequestSpec) -> String {
-    let RequestSpec { path, body, items: (from, to), in_turn } = spec;
+    let RequestSpec { path, body, items: (from, to), in_turn, has_keys } = spec;
     let request = match (path.split_once("{item}"), body) {
+        (_, Some(body)) if *has_keys => {
+            // With the keys of an earlier run, the store would only replay its responses.
+            let run = std::time::UNIX_EPOCH.elapsed().unwrap_or_default().as_micros();
+            let body = body.replace("{item}", "]==] .. item .. [==[");
+            format!(
+                "math.randomseed(os.time())\nlocal sent = 0\n\
+                 local head = \"POST {path} HTTP/1.1\\r\\nHost: {address}\\r\\nContent-Type: application/json\\r\\n\
+                 Idempotency-Key: {run}-\"\n\
+                 request = function()\n  sent = sent + 1\n  local item = math.random({from}, {to})\n  \
+                 local body = [==[{body}]==]\n  \
+                 return head .. sent .. \"\\r\\nContent-Length: \" .. #body .. \"\\r\\n\\r\\n\" .. body\nend\n"
+            )
+        }
         (_, Some(body)) => format!(
             "wrk.method = \"POST\"\nwrk.headers[\"Content-Type\"] = \"application/json\"\nwrk.body = [==[{body}]==]\n"
         ),
@@ -177,5 +204,8 @@ mod tests {
         assert!(text.contains("head = \"GET /lookup/\"") && text.contains("Host: h:1\\r\\n\\r\\n\""), "{text}");
         assert!(text.contains("item == 9 then item = 5 else"), "{text}");
         assert!(script("h", &RequestSpec::post("/p", "{\"a\": 1}".into())).contains("[==[{\"a\": 1}]==]"));
+        let text = script("h", &RequestSpec::keyed_post("/p", "{\"a\": {item}}").any_of(5, 9));
+        assert!(text.contains("json\\r\\nIdempotency-Key: ") && text.contains("math.random(5, 9)"), "{text}");
+        assert!(text.contains("body = [==[{\"a\": ]==] .. item .. [==[}]==]"), "{text}");
     }
 }

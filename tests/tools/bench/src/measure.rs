@@ -71,7 +71,13 @@ pub async fn measure(systems: &Systems, driver: &Driver, case: Case, seconds: u3
             return postgres::drive(&systems.folder, systems.address()?, rows, connections, seconds).await;
         }
         Kind::Bare | Kind::Nginx | Kind::NginxTls => RequestSpec::get(case.work.cached_path()),
-        Kind::Etcd => return write(etcd::putters(systems.address()?, connections).await?, case, seconds).await,
+        Kind::Etcd => {
+            let address = systems.address()?;
+            return match driver.h2load.as_ref().filter(|_| case.work == Workload::Buy) {
+                Some(h2load) => etcd::h2load::puts(h2load, &systems.folder, address, connections, seconds).await,
+                None => write(etcd::putters(address, connections).await?, case, seconds).await,
+            };
+        }
     };
     driver.run(systems.address()?, &spec, connections, seconds).await
 }
@@ -84,12 +90,11 @@ pub async fn ours(store: &Store, driver: &Driver, case: Case, seconds: u32) -> a
         Workload::Lookup | Workload::Item | Workload::Stock | Workload::Page | Workload::Search => {
             RequestSpec::get(case.work.cached_path())
         }
+        Workload::Order if driver.has_wrk() => return shop::orders_by_wrk(store, driver, connections, seconds).await,
         Workload::Order | Workload::Arrivals(_) => {
             return write(shop::buyers(store, connections).await?, case, seconds).await;
         }
-        Workload::SpreadOrder => {
-            return write(shop::buyers_of_any(store, SPREAD_ITEMS, connections).await?, case, seconds).await;
-        }
+        Workload::SpreadOrder => shop::orders_of_any(SPREAD_ITEMS),
         Workload::Checkout => return shop::checkouts(store, connections, seconds).await,
         Workload::Linearizable => RequestSpec::get(format!("{cached}?read=linearizable")),
         // More items than the cache holds, none of which is bought.

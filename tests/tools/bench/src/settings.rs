@@ -38,7 +38,7 @@ pub struct Settings {
     /// Only this distance of the rows `zones` and `zone-reads`, in milliseconds: 2, 20 or 80.
     #[arg(long)]
     pub round_trip: Option<u64>,
-    /// Use our load generator instead of wrk. It reports cache hit rates, but uses more CPU.
+    /// Use our load generator instead of wrk and h2load. It reports cache hit rates, but uses more CPU.
     #[arg(long)]
     pub loadgen: bool,
     /// A folder with the programs of another version. Adds the row `baseline`, which compares with them.

@@ -15,6 +15,7 @@ use anyhow::ensure;
 use futures::future::try_join_all;
 
 use crate::{
+    drive::{Driver, RequestSpec},
     figure::Sample,
     measure::ORDERS_PER_BATCH,
     store::Store,
@@ -23,6 +24,9 @@ use crate::{
 
 /// The body of an order or a hold. The `{item}` placeholder numbers the customers here.
 const PURCHASE: &str = r#"{"lines": [{"item_number": 1, "quantity": 1}], "customer": "customer-{item}"}"#;
+const CUSTOMERS: u64 = 100_000;
+/// The same for any item, each with a customer of its own.
+const PURCHASE_OF_ANY: &str = r#"{"lines": [{"item_number": {item}, "quantity": 1}], "customer": "customer-{item}"}"#;
 
 /// Sends `POST /v1/orders`, each with a new key.
 #[derive(Debug)]
@@ -58,27 +62,33 @@ pub async fn buyers(store: &Store, count: u32) -> anyhow::Result<Vec<Buyer>> {
 }
 
 pub async fn buyers_at(front: &str, count: u32) -> anyhow::Result<Vec<Buyer>> {
-    connect(front, PURCHASE, "1-100000", count).await
-}
-
-/// Each of their orders is for a random one of the first `items` items.
-pub async fn buyers_of_any(store: &Store, items: u64, count: u32) -> anyhow::Result<Vec<Buyer>> {
-    let body = r#"{"lines": [{"item_number": {item}, "quantity": 1}], "customer": "customer-{item}"}"#;
-    connect(&store.front(), body, &format!("1-{items}"), count).await
-}
-
-/// Each order has one of the `numbers` in place of the `{item}` in `body`.
-async fn connect(front: &str, body: &str, numbers: &str, count: u32) -> anyhow::Result<Vec<Buyer>> {
-    let order = Template::new(Method::Post, front, "/v1/orders", Some(body)).with_key();
+    let order = Template::new(Method::Post, front, "/v1/orders", Some(PURCHASE)).with_key();
     let buyer = async |_| {
-        let orders = Requests::new("buy".parse()?, numbers.parse()?, Order::Uniform, order.clone(), order.clone())?;
+        let customers = format!("1-{CUSTOMERS}").parse()?;
+        let orders = Requests::new("buy".parse()?, customers, Order::Uniform, order.clone(), order.clone())?;
         Ok(Buyer { connection: Connection::open(front).await?, orders, request: Vec::new() })
     };
     try_join_all((0..count).map(&buyer)).await
 }
 
+/// Orders of a random one of the first `items` items.
+pub fn orders_of_any(items: u64) -> RequestSpec {
+    RequestSpec::keyed_post("/v1/orders", PURCHASE_OF_ANY).any_of(1, items)
+}
+
 pub async fn orders(store: &Store, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
     back_to_back(&mut buyers(store, connections).await?, seconds).await
+}
+
+/// As [`orders`], but sent by wrk, which does not read the responses. The stock confirms that none was deduplicated.
+pub async fn orders_by_wrk(store: &Store, driver: &Driver, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
+    let spec = RequestSpec::keyed_post("/v1/orders", PURCHASE).any_of(1, CUSTOMERS);
+    let before = store.stock(1).await?;
+    let sample = driver.run(&store.front(), &spec, connections, seconds).await?;
+    let sold = before.saturating_sub(store.stock(1).await?);
+    let answered = sample.value * f64::from(seconds);
+    ensure!(sold as f64 > answered * 0.95, "{answered:.0} orders were answered, but only {sold} units were sold");
+    Ok(sample)
 }
 
 /// `POST /v1/orders:batch`, each order with a new key and a customer. The stock confirms that none was deduplicated.

@@ -1,6 +1,7 @@
 //! etcd with three members and default settings, except for the ports.
 
 mod grpc;
+pub mod h2load;
 
 use std::time::{Duration, Instant};
 
@@ -94,10 +95,14 @@ pub async fn leader(clients: &[String]) -> anyhow::Result<String> {
     leader.await
 }
 
-async fn is_leader(http: &Client, client: &str) -> anyhow::Result<bool> {
+async fn status(http: &Client, client: &str) -> anyhow::Result<Value> {
     let response = http.try_send(Request::post(format!("http://{client}/v3/maintenance/status"), "{}")).await?;
     ensure!(response.status == 200, "{}", response.text());
-    let status: Value = serde_json::from_slice(&response.body)?;
+    Ok(serde_json::from_slice(&response.body)?)
+}
+
+async fn is_leader(http: &Client, client: &str) -> anyhow::Result<bool> {
+    let status = status(http, client).await?;
     let leader = status["leader"].as_str().context("no leader yet")?;
     Ok(status["header"]["member_id"].as_str() == Some(leader))
 }

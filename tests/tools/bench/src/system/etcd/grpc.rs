@@ -8,7 +8,7 @@ use tokio::net::TcpStream;
 use crate::writers::Writer;
 
 /// gRPC's frame (not compressed, 9 bytes) around a `PutRequest` with the key `item` and the value `1`.
-const PUT: &[u8] = b"\0\0\0\0\x09\x0a\x04item\x12\x011";
+pub(super) const PUT: &[u8] = b"\0\0\0\0\x09\x0a\x04item\x12\x011";
 /// The same around a `RangeRequest` for that key, which is linearizable by default.
 const RANGE: &[u8] = b"\0\0\0\0\x06\x0a\x04item";
 /// With the default window, h2 takes the small responses to 256 calls for a flood, and closes the connection.
