@@ -39,7 +39,7 @@ jobs:
       # The clone belongs to another user than the container's. Unless git trusts it, the programs do not name their commit.
       - name: Build the packages
         run: |
-          docker run --rm --volume "$PWD:/src" --workdir /src rust:1.95.0-bookworm \
+          docker run --rm --volume "$PWD:/src" --workdir /src --env GITHUB_SERVER_URL --env GITHUB_REPOSITORY rust:1.95.0-bookworm \
             sh -ec 'git config --global --add safe.directory /src; make dist'
           sudo chown -R "$(id -u):$(id -g)" run
 
@@ -118,7 +118,8 @@ jobs:
           approvals=$(gh api "repos/$GH_REPO/actions/runs/$GITHUB_RUN_ID/approvals" \
             --jq 'map(select(.state == "approved" and any(.environments[]; .name == "release"))) | length')
           if [ "$approvals" -eq 0 ]; then
-            echo "::error::nobody has approved this release: give the environment 'release' required reviewers, and run this job again"
+            echo "::error::nobody has approved this release: give the environment 'release' required reviewers, and run this job again." \
+              "GitHub offers them only in a public repository, or with GitHub Enterprise"
             exit 1
           fi
 
@@ -133,18 +134,38 @@ jobs:
         env:
           IMAGE_USER: ${{ secrets.IMAGE_USER }}
           IMAGE_PASSWORD: ${{ secrets.IMAGE_PASSWORD }}
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
         run: |
-          : "${IMAGE:?set this variable}" "${IMAGE_USER:?set this secret}" "${IMAGE_PASSWORD:?set this secret}" "${NPM_TOKEN:?set this secret}"
+          : "${IMAGE:?set this variable}" "${IMAGE_USER:?set this secret}" "${IMAGE_PASSWORD:?set this secret}"
           (cd packages && sha256sum --check ./*.sha256)
           mkdir python
           cp packages/catalog_store*.{whl,tar.gz} python/
           docker login --username "$IMAGE_USER" --password-stdin "${IMAGE%%/*}" <<<"$IMAGE_PASSWORD"
-          registry=$(npm config get registry)
-          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
-          npm whoami
 
-      # Each of these steps can be repeated, so that a failed job can be run again.
+      # Trusted publishing needs npm 11.5.1 or later, which this Node.js brings.
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          package-manager-cache: false
+
+      # Each of the remaining steps can be repeated, so that a failed job can be run again.
+      # This upload is the first, because npm has no way to try a trusted publisher without publishing.
+      - name: Publish the JavaScript package
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          file=./packages/catalog-store-$version.tgz
+          if ! npm view catalog-store name >/dev/null; then
+            echo "::error::npm has no package catalog-store, and a workflow cannot create one. Nothing was published." \
+              "Upload the draft's file by hand, as docs/contributor/releasing.md says, and run this job again"
+            exit 1
+          fi
+          published=$(npm view "catalog-store@$version" dist.integrity 2>/dev/null || true)
+          if [ -z "$published" ]; then
+            npm publish "$file"
+          elif [ "$published" != "sha512-$(openssl dgst -sha512 -binary "$file" | base64 -w0)" ]; then
+            echo "::error::npm has another file as catalog-store $version, and never replaces one: release a new version"
+            exit 1
+          fi
+
       - name: Publish the Python packages
         uses: pypa/gh-action-pypi-publish@release/v1
         with:
@@ -152,13 +173,6 @@ jobs:
           skip-existing: true
           # Without this secret, the action uses trusted publishing.
           password: ${{ secrets.PYPI_TOKEN }}
-
-      - name: Publish the JavaScript package
-        run: |
-          version=${GITHUB_REF_NAME#v}
-          if [ -z "$(npm view "catalog-store@$version" version 2>/dev/null)" ]; then
-            npm publish "./packages/catalog-store-$version.tgz"
-          fi
 
       - name: Publish the image for both processors
         run: |
