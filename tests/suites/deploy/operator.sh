@@ -52,7 +52,14 @@ reopen() {
     commands "$@" | tail -n 1 | grep ' reopen$' | follow
 }
 
-section() { sed -n "/^## $2/,/^## /p" "$MANUAL/$1"; }
+# The first section of the page $1 whose heading begins with $2, with its subsections.
+section() {
+    awk -v title="$2" '
+        /^##+ / && level && length($1) <= level { exit }
+        /^##+ / && !level && index($0, $1 " " title) == 1 { level = length($1) }
+        level { print }
+        END { exit !level }' "$MANUAL/$1"
+}
 # The commands of the section $2 of the page $1, with their prompts.
 commands() { section "$@" | grep -E '^ *[a-z]+\$ ' | sed 's/^ *//'; }
 # The example in the language $3 of that section.
