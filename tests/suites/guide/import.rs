@@ -8,7 +8,8 @@ const IMPORT: &str = "docs/staff/import.md";
 const MOVING_IN: &str = "docs/developer/moving-in.md";
 pub const NAMES: [&str; 2] = [IMPORT, MOVING_IN];
 
-fn products_of(name: &str) -> String {
+/// The first CSV file that a page shows.
+pub fn products_of(name: &str) -> String {
     read(name).split("```").find_map(|block| block.strip_prefix("csv\n")).expect("the example file").to_owned()
 }
 

@@ -20,7 +20,7 @@ fn lacks_key(command: &str) -> bool {
 fn every_order_of_the_readme_and_the_guides_has_a_key() {
     let mut wrong = Vec::new();
     let pages = [pages_in("docs/developer"), pages_in("docs/staff")].concat();
-    for name in pages.iter().map(String::as_str).chain(["README.md"]) {
+    for name in pages.iter().map(String::as_str).chain(["README.md", "docs/tutorial.md"]) {
         let examples = Page::parse(name, &read(name)).expect(name).examples;
         wrong.extend(examples.iter().filter(|one| lacks_key(&one.command)).map(|one| format!("{name}:{one}")));
     }
