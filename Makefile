@@ -65,7 +65,7 @@ PROGRAMS ?=
 # For `make bench`: samples per figure (3, or 9 for ONLY=page), each of SECONDS (3), and the number of failovers (20).
 ROUNDS ?=
 TIMES ?=
-# DOCS=yes replaces all figures in docs/benchmarks.md, and the README's picture. Use it with `make bench ONLY=page`.
+# DOCS=yes replaces the figures in docs/benchmarks.md, and the README's picture. Use it with `make bench ONLY=page` and `ONLY=width`.
 DOCS ?=
 # RESUME=yes continues the last run of `make bench`.
 RESUME ?=
@@ -321,7 +321,7 @@ width = tests/tools/width/run $(if $(SEED),--seed '$(SEED)') $(if $(ROWS),--rows
 define measure_width
 	@.ci/build/programs $(BUILT)-$(measured) --profile $(measured)
 	$(if $(BASELINE),@rm -f run/bench/width-baseline.json; $(width) $(baseline_programs) --json run/bench/width-baseline.json || test -f run/bench/width-baseline.json)
-	@$(width) $(BUILT)-$(measured) --json run/bench/width.json
+	@$(width) $(BUILT)-$(measured) --json run/bench/width.json $(if $(DOCS),--docs docs/benchmarks.md)
 	$(if $(BASELINE),@$(width) --show run/bench/width-baseline.json run/bench/width.json)
 endef
 

@@ -166,9 +166,15 @@ async fn the_manual_has_the_signatures_of_both_libraries() {
 #[tokio::test]
 async fn each_row_of_the_width_benchmark_has_its_effect() {
     if python_path(&["python-clients"]).is_some() && has("node", "nodejs") {
+        let page = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&page, "before\n<!-- width -->\nan earlier run\n<!-- end -->\nafter\n").unwrap();
         let mut command = Command::new(file("tests/tools/width/run"));
+        command.arg("--docs").arg(page.path());
         command.arg(programs()).args(["--check", "--sizes", "tiny", "--latencies", "0", "--limit", "120"]);
         passes(command.args(["--interfaces", "http,catalogctl,python,javascript"]).kill_on_drop(true)).await;
+        let page = std::fs::read_to_string(page).unwrap();
+        assert_eq!(page.lines().filter(|line| line.starts_with("| 0 ms |")).count(), 6, "{page}");
+        assert!(page.starts_with("before\n") && page.ends_with("after\n") && !page.contains("earlier run"), "{page}");
     }
 }
 

@@ -6,7 +6,7 @@ import signal
 import sys
 from pathlib import Path
 
-from . import report
+from . import page, report
 from .figure import load
 from .rows import ROWS
 from .runner import Settings, run
@@ -30,6 +30,7 @@ def parser() -> argparse.ArgumentParser:
     add("--check", action="store_true", help="takes one sample of each figure, and fails if one is over the limit")
     add("--everything", action="store_true", help="also runs the long rows on the large store with latency")
     add("--json", type=Path, help="writes the figures to this file")
+    add("--docs", type=Path, metavar="PAGE", help="writes the worst figures into this page, unless a row fails")
     add("--show", type=Path, nargs="+", metavar="JSON", help="prints a run, or two side by side, and measures nothing")
     add("--list", action="store_true", help="prints the rows, and measures nothing")
     return parser
@@ -77,7 +78,11 @@ def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     figures = run(settings)
     print(report.table(figures))
-    return int(any(figure.error or (figure.is_over and options.check) for figure in figures))
+    if any(figure.error or (figure.is_over and options.check) for figure in figures):
+        return 1
+    if options.docs:
+        page.fill(options.docs, figures, settings)
+    return 0
 
 
 if __name__ == "__main__":
