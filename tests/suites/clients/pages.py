@@ -82,6 +82,10 @@ await show(store, "Pens", await show(store, "Pens", null));"""
             program = "".join(blocks(page, "python"))
             self.assert_prints_its_comments(program, sys.executable, "-c", program)
 
+    def test_the_shortest_checkout(self) -> None:
+        [program] = blocks("docs/developer/checkout.md", "py")
+        self.assert_prints_its_comments(program, sys.executable, "-c", program)
+
     def test_the_javascript_program(self) -> None:
         folder = Path(tempfile.mkdtemp(prefix="catalog-pages-"))
         self.addCleanup(shutil.rmtree, folder)

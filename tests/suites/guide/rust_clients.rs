@@ -9,11 +9,10 @@ use crate::read;
 mod example;
 
 #[test]
-fn the_page_shows_the_example_that_is_run() {
-    assert!(
-        read("docs/developer/other-languages.md").contains(&read("docs/rust-client.rs")),
-        "the page shows another program"
-    );
+fn the_page_links_to_the_example_that_is_run() {
+    let page = read("docs/developer/other-languages.md");
+    assert!(page.contains("](../rust-client.rs)"), "the page does not link to the example");
+    assert!(!page.contains("```rust"), "the page shows a program that is not run");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
