@@ -3,6 +3,7 @@
 # The name of the cluster, in certificates and metrics. It cannot change later.
 cluster: shop
 # true lets the replicas found a new, empty store, within 15 minutes of helm install. Upgrades ignore it.
+# With tls.generate=false and tokens.admin=false, give the end of that time instead, as in "2030-01-31T18:00:00Z".
 newStore: false
 clusterDomain: cluster.local
 # true for an IPv6 or dual-stack cluster: the servers listen on both families.
@@ -116,7 +117,7 @@ recovery:
   from: archive
   # A Secret whose key `identity` is the archive's private key.
   identitySecret: ""
-  # More arguments of catalog-raft --recover, such as [--until, "2030-01-31T18:00:00Z"].
+  # More arguments of catalog-raft --recover, such as [--until, "2030-01-31T18:00:00Z"]. Refused unless enabled is true.
   args: []
   # A name, such as restore-1. The data on the volumes first moves to their folder before.NAME. Without it, the volumes must be empty.
   setAside: ""

@@ -140,3 +140,18 @@ resources: {requests: {storage: {{ quote .Values.catalog.storage }}}}
 storageClassName: {{ quote . }}
 {{- end }}
 {{- end -}}
+
+{{/* Until when empty replicas may found a store. For a tool that only runs `helm template`, each sync is an installation, and would
+renew that time. Such a tool can keep neither generated certificates nor the admin token, so without both the time must be given. */}}
+{{- define "store.newStoreUntil" -}}
+{{- $format := "2006-01-02T15:04:05Z" -}}
+{{- $hint := printf "set newStore=%s, which lets the replicas found a store within the next hour" (dateInZone $format (dateModify "1h" now) "UTC") -}}
+{{- if kindIs "string" .Values.newStore -}}
+{{- if gt .Values.newStore (dateInZone $format (dateModify "24h" now) "UTC") }}{{ fail (printf "newStore is more than a day ahead: %s" $hint) }}{{ end -}}
+{{- .Values.newStore -}}
+{{- else if or .Values.tls.generate .Values.tokens.admin -}}
+{{- dateInZone $format (dateModify "15m" now) "UTC" -}}
+{{- else -}}
+{{- fail (printf "a tool such as Argo CD would renew newStore=true with each sync: remove it if the store exists, or else %s" $hint) -}}
+{{- end -}}
+{{- end -}}

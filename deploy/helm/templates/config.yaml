@@ -14,7 +14,7 @@ data:
     item_number,title,topic,cost,quantity
   {{- if and .Values.newStore .Release.IsInstall }}
   # A time, not a flag: it ends by itself, even if the release is never upgraded.
-  new-store-until: {{ dateInZone "2006-01-02T15:04:05Z" (dateModify "15m" now) "UTC" | quote }}
+  new-store-until: {{ include "store.newStoreUntil" . | quote }}
   {{- end }}
 ---
 apiVersion: v1

@@ -1,3 +1,7 @@
+{{- /* --reuse-values would carry an old --until into the next recovery, which would then drop all later orders. */}}
+{{- if and .Values.recovery.args (not .Values.recovery.enabled) }}
+{{- fail "recovery.args is only for one recovery: remove it, as with --set-json 'recovery.args=[]'" }}
+{{- end }}
 {{- if and .Values.recovery.enabled (not .Values.recovery.putBack) }}
 {{- $name := include "store.name" . }}
 {{- $isArchive := eq .Values.recovery.from "archive" }}
