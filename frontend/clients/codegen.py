@@ -77,9 +77,9 @@ PARAMETERS: dict[str, Json] = {
     "numbers": {"type": "array", "items": {"type": "integer"}},
     "on_sale": {"oneOf": [{"type": "boolean"}, {"enum": ["any"]}]},
 }
-# Body fields that select what a write changes. The libraries reject null for these fields, so that a missing value is
-# not mistaken for an omitted argument.
-BODY_SELECTORS = ["from", "line", "lines", "location", "locations"]
+# Body fields that select what a write changes, or make it conditional. The libraries reject null for these fields, so
+# that a missing value is not mistaken for an omitted argument. The store itself refuses a count without its condition.
+BODY_SELECTORS = ["from", "if_returned", "if_shipped", "if_unchanged", "line", "lines", "location", "locations"]
 # Problem codes that the libraries retry. Callers never see these codes, so the codes get no error class.
 RETRIED = """index-not-ready outcome-unknown overloaded rate-exceeded request-timeout too-many-holds too-many-places
     unavailable""".split()

@@ -46,7 +46,7 @@ export interface ImportRow {
   quantity?: number | null;
   per_customer?: number | null;
   locations?: Array<UnitsAt>;
-  if_unchanged?: ItemValues | null;
+  if_unchanged?: ItemValues;
   without_withdrawn?: boolean | null;
   sku?: string | null;
   barcode?: string | null;
@@ -69,7 +69,7 @@ export interface ItemChange {
   add_quantity?: number | null;
   per_customer?: number | null;
   reason?: string | null;
-  if_unchanged?: ItemValues | null;
+  if_unchanged?: ItemValues;
   location?: string;
   promised?: boolean | null;
   arrived?: boolean | null;
@@ -213,7 +213,7 @@ export interface NewReturn {
   reason?: string | null;
   location?: string;
   unshipped?: boolean | null;
-  if_returned?: number | null;
+  if_returned?: number;
   missing?: boolean | null;
 }
 
@@ -222,7 +222,7 @@ export interface NewShipment {
   location?: string;
   reference?: string | null;
   from?: string;
-  if_shipped?: number | null;
+  if_shipped?: number;
 }
 
 export interface NewWebhook {

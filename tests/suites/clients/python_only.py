@@ -15,7 +15,6 @@ import threading
 import time
 import unittest
 import uuid
-import warnings
 import weakref
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
@@ -45,14 +44,11 @@ class Python(unittest.TestCase):
             order = self.store.orders.create([{"sku": self.sku, "quantity": 1}], key=key, note=f"{n} {key}")
             assert order.note == f"{n} {key}", "the response belongs to another request"
 
-    def test_only_a_sellable_that_was_not_fetched_warns(self) -> None:
+    def test_a_sellable_that_was_not_fetched_does_not_pass_for_unlimited(self) -> None:
         self.store.items.update(self.sku, tracked=False)
-        with self.assertWarnsRegex(RuntimeWarning, "not fetched") as warned:
+        with self.assertRaisesRegex(AttributeError, "not fetched"):
             self.assertIsNone(self.store.items.get(self.sku).sellable)
-        self.assertEqual(warned.filename, __file__)
-        with warnings.catch_warnings():
-            warnings.simplefilter("error", RuntimeWarning)
-            self.assertIsNone(self.store.stock.get(self.sku).sellable)
+        self.assertIsNone(self.store.stock.get(self.sku).sellable)
 
     def test_the_proxy_of_the_environment_gets_no_token(self) -> None:
         proxies = Proxies()

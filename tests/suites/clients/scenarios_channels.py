@@ -107,6 +107,14 @@ class Channels(Scenario):
         self.fails("ReturnsChanged", "orders.take_back", order, key=new_key(), if_returned=1)
         self.call("orders.take_back", order, key=new_key(), if_returned=0, unshipped=True)
 
+    def test_a_missing_condition_sends_nothing(self) -> None:
+        item = cluster.new_item()
+        order = self.call("orders.create", lines(item), key=new_key())["id"]
+        self.fails("misuse", "orders.ship", order, if_shipped=None)
+        self.fails("misuse", "orders.take_back", order, key=new_key(), if_returned=None)
+        self.fails("misuse", "items.update", item["sku"], cost=1, if_unchanged=None)
+        self.fails("misuse", "items.batch", [{"sku": item["sku"], "cost": 1, "if_unchanged": None}], existing="update")
+
     def test_an_empty_list_ships_nothing(self) -> None:
         order = self.call("orders.create", lines(cluster.new_item()), key=new_key())["id"]
         for method in ("orders.ship", "orders.cancel"):

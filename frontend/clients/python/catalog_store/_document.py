@@ -1,6 +1,5 @@
 """Dictionaries for JSON responses, whose fields can also be read as attributes."""
 
-import warnings
 from collections.abc import Callable, Iterable, Mapping
 from functools import cache
 from typing import TYPE_CHECKING, Any, get_args, get_origin, get_type_hints
@@ -31,7 +30,7 @@ class Document(dict[str, Any]):
             if member in self or member in _hints(type(self)):
                 if member == "sellable" and member not in self:
                     # An absent field reads as None, but a `sellable` that is None would pass for unlimited stock.
-                    warnings.warn(f"{NOT_FETCHED}. This None does not mean unlimited", RuntimeWarning, stacklevel=2)
+                    raise AttributeError(NOT_FETCHED)
                 return self.get(member)
             raise AttributeError(f"{type(self).__name__} has no member {name!r}")
 

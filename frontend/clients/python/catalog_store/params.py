@@ -56,7 +56,7 @@ class ImportRow(TypedDict, total=False):
     quantity: int | None
     per_customer: int | None
     locations: Sequence[UnitsAt]
-    if_unchanged: ItemValues | None
+    if_unchanged: ItemValues
     without_withdrawn: bool | None
     sku: str | None
     barcode: str | None
@@ -79,7 +79,7 @@ class ItemChange(TypedDict, total=False):
     add_quantity: int | None
     per_customer: int | None
     reason: str | None
-    if_unchanged: ItemValues | None
+    if_unchanged: ItemValues
     location: str
     promised: bool | None
     arrived: bool | None
@@ -223,7 +223,7 @@ class NewReturn(TypedDict, total=False):
     reason: str | None
     location: str
     unshipped: bool | None
-    if_returned: int | None
+    if_returned: int
     missing: bool | None
 
 
@@ -232,7 +232,7 @@ class NewShipment(TypedDict, total=False):
     location: str
     reference: str | None
     from_: str
-    if_shipped: int | None
+    if_shipped: int
 
 
 class NewWebhook(TypedDict, total=False):
