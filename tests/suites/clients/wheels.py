@@ -8,6 +8,7 @@ import sys
 import tarfile
 import tempfile
 import unittest
+import zipfile
 from pathlib import Path
 
 from cluster import ROOT, run
@@ -32,7 +33,11 @@ class Wheels(unittest.TestCase):
         python = str(venv / "bin/python")
         before = set(os.listdir(venv / "bin"))
         pip = [sys.executable, "-m", "pip", "--python", python, "install", "--disable-pip-version-check", "--no-index"]
-        run(*pip, "--find-links", vendor.as_uri(), "catalog-store[server]", env=environment)
+        [library] = vendor.glob("catalog_store-*.whl")
+        with zipfile.ZipFile(library) as files:
+            metadata = files.read(f"catalog_store-{VERSION}.dist-info/METADATA").decode()
+        self.assertNotIn("Requires-Dist: catalog", metadata, "pip would look for that name in a public index")
+        run(*pip, library, wheel, env=environment)
         self.assertEqual(set(os.listdir(venv / "bin")) - before, {"cluster-config", "catalogctl"}, wheel)
 
         # The fixture finds the wheel although the environment is not activated.
