@@ -1,12 +1,17 @@
 """What Oscar cannot know about the shelf goes to the staff, and the units stay off sale until they answer."""
 
+import io
 from typing import Any
 from unittest import mock
 
+from django.apps import apps
 from django.conf import settings
-from django.core.management import CommandError
+from django.core.management import CommandError, call_command
+from django.db import transaction
 
 import cluster
+from catalog_store.testing import DevStore
+from catalog_store_oscar.conf import store
 from oscar_checkout import Shop, outage, setUpModule  # noqa: F401
 
 
@@ -66,6 +71,26 @@ class BeforeShipments(Shop):
         self.assert_available(3)
         self.answer(order, question, "yes")
         self.assert_available(5)
+
+
+class NewStore(Shop):
+    def test_past_orders_take_no_units_from_a_new_store_unless_that_is_asked_for(self) -> None:
+        apps.get_model("catalog_store_oscar", "Attempt").objects.all().delete()
+        self.sell(5)
+        self.bought(self.at_preview(2))
+        self.sync()
+        self.addCleanup(store.cache_clear)
+        for answer, available in [("forget", 3), ("send", 1)]:
+            with DevStore(currency="EUR") as new, mock.patch.dict(settings.CATALOG_STORE, URLS=[new.url]):
+                store.cache_clear()
+                new.client.items.create(sku=self.item["sku"], title="A book", cost=2500, quantity=3)
+                with transaction.atomic():
+                    self.assertRaisesRegex(CommandError, "--past-orders", self.sync)
+                    self.assertEqual(new.client.stock.get(self.item["sku"]).available, 3)
+                    call_command("sync_store", past_orders=answer, stdout=io.StringIO())
+                    self.assertEqual(self.sync(), "")
+                    self.assertEqual(new.client.stock.get(self.item["sku"]).available, available)
+                    transaction.set_rollback(True)
 
 
 class WithShipments(Shop):

@@ -14,6 +14,21 @@ from .models import Attempt
 PROGRESS_EVERY = 1000
 
 
+def may_be_new() -> bool:
+    """Whether the store may be a new one: it is open, and lacks even the first order that Oscar has sent.
+
+    The stock of a new store usually accounts for the past orders, so sending them would take their units twice.
+    """
+    first = Attempt.objects.filter(is_placed=True, is_pending=False).order_by("created").first()
+    if first is None or store().shop.get().closed:
+        return False
+    try:
+        store().orders.get(first.key, read="linearizable")
+    except NoSuchOrder as absent:
+        return not absent.cancelled
+    return False
+
+
 def mark_lost(say: Callable[[str], object]) -> None:
     """Marks each order that is outdated in the store for sending again.
 

@@ -3,7 +3,7 @@
 from datetime import timedelta
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import BaseCommand, CommandError, CommandParser
 from django.utils import timezone
 from oscar.core.loading import get_model
 
@@ -15,10 +15,17 @@ from ...models import Attempt
 
 # Payment attempts without an order are deleted after this time. Their holds last at most a day.
 FORGET_AFTER = timedelta(days=2)
+NEW_STORE = (
+    "the store lacks even Oscar's first order, so it may be a new one. Run this command with --past-orders forget if "
+    "its stock already accounts for Oscar's past orders, or with --past-orders send if they must take their units"
+)
 
 
 class Command(BaseCommand):
     help = "Sends the orders, and the changes of orders, that the store has missed or lost. Run it every minute."
+
+    def add_arguments(self, parser: CommandParser) -> None:
+        parser.add_argument("--past-orders", choices=["send", "forget"], help="what to do if the store is a new one")
 
     def handle(self, *args: Any, **options: Any) -> None:
         Attempt.objects.filter(is_placed=False, created__lt=timezone.now() - FORGET_AFTER).delete()
@@ -27,6 +34,11 @@ class Command(BaseCommand):
             is_in_doubt = feed.cursor() is None or feed.is_restored()
             # Fetch a new cursor before comparing orders, so that another restore during the comparison is detected.
             first_page = [next(store().items.changes(limit=1))] if is_in_doubt else []
+            if is_in_doubt and restore.may_be_new():
+                if not options["past_orders"]:
+                    raise CommandError(NEW_STORE)
+                if options["past_orders"] == "forget":
+                    Attempt.objects.filter(is_placed=True, is_pending=False).delete()
             if is_in_doubt:
                 self.stdout.write("the store was restored, or this is the first run: comparing all orders")
                 restore.mark_lost(self.stdout.write)
