@@ -20,7 +20,8 @@ class GoClient(unittest.TestCase):
         self.addCleanup(shutil.rmtree, go_path)
         module = go_path / "src/shop"
         shutil.copytree(ROOT / "docs/go-client", module)
-        page = (ROOT / "docs/developer/other-languages.md").read_text().replace("http://127.0.0.1:35303", cluster.URLS[0])
+        page = (ROOT / "docs/developer/other-languages.md").read_text()
+        page = page.replace("http://127.0.0.1:35303", cluster.URLS[0])
         [command] = re.findall(r"^```sh\n(.*?)^```", page, re.MULTILINE | re.DOTALL)
         scripts = [f"{folder}/bin" for folder in os.environ["PYTHONPATH"].split(":")]
         environment = {**os.environ, "PATH": ":".join([*scripts, os.environ["PATH"]])}
