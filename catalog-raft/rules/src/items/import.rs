@@ -73,7 +73,9 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
                 let limit = row.per_customer.filter(|limit| *limit != context.selling.limit(item_number));
                 let resolved = context.resolve_parts(row.profile.as_deref(), index, &new_skus)?;
                 let profile = context.patched_profile(item_number, resolved.as_ref().or(row.profile.as_deref()));
-                prices.push((item_number, context.check_price(item, !row.keep_cost, profile.as_ref())?));
+                let has_price = context.check_price(item, !row.keep_cost, profile.as_ref())?;
+                // A row that lowers a price to 0 may be the undo of the item's first price, so it states no price.
+                prices.push((item_number, has_price && item.cost == 0));
                 let changed = updated(item, row);
                 if changed != *item || limit.is_some() || profile.is_some() {
                     updates.push(Item { version: context.changes.version, ..changed });

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use catalog_model::item_keys::ItemKey;
+use catalog_model::{item_keys::ItemKey, v2::ProfilePatch};
 use http_api::json::{Item, ItemValues};
 use item_files::{Plan, StoredItem};
 use serde::{Deserialize, de::Error};
@@ -111,12 +111,7 @@ impl Edits {
         free_skus(items, &mut reversals, removal, draft);
         let mut alone = Vec::new();
         for step in reversals.iter().filter_map(|(number, values)| step_to(&items[number], values)) {
-            if step
-                .row
-                .profile
-                .as_ref()
-                .is_some_and(|patch| patch.parts.is_some() || patch.opens_at_ms.is_some() || patch.source_id.is_some())
-            {
+            if step.row.profile.as_deref().is_some_and(depends_on_others) {
                 alone.push(Plan { steps: vec![step], ..Plan::default() });
             } else {
                 draft.fields.steps.push(step);
@@ -124,6 +119,11 @@ impl Edits {
         }
         alone
     }
+}
+
+/// Whether the store may refuse `patch` because of another item, a hold or a waiting list.
+fn depends_on_others(patch: &ProfilePatch) -> bool {
+    patch.parts.is_some() || patch.opens_at_ms.is_some() || patch.source_id.is_some() || patch.fee.is_some()
 }
 
 impl Edit {

@@ -123,6 +123,11 @@ impl Counter {
         if !starts_tracking(entry, item) {
             return Ok(());
         }
+        // Counts are sent before the rows, so the item would still be a fee when its count arrives.
+        if item.profile.fee {
+            let why = "the row turns a fee into tracked goods: turn the item's fee off first, and then import the file";
+            return Err(RowError::from(why.to_owned()));
+        }
         let is_counted = |code: &str| entry.stock().any(|(location, _)| location.as_deref().unwrap_or(MAIN) == code);
         let uncounted = item.stock(None).into_iter().find(|there| {
             let units = there.available + there.held + there.committed + there.owed;

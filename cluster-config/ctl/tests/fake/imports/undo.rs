@@ -155,3 +155,33 @@ fn an_item_that_an_import_has_made_a_fee_is_goods_again_and_its_tracking_is_list
     run(&desk.store, "change 1 --fee yes").expect(0);
     run(&desk.store, "change 1 --tracked yes").expect(1).says("cannot be a fee and also be tracked");
 }
+
+#[test]
+fn a_fee_that_cannot_go_back_does_not_hold_up_the_other_rows() {
+    let desk = shop_and("SKU,Name,Price,Charge\nA,Mug,1,no\nB,Pot,20,no\n");
+    run_all(&desk, &["change 2 --fee yes"]);
+    desk.script(&command("import items --existing update --column fee=Charge --changed-items overwrite")).expect(0);
+    run_all(&desk, &["add --title Kit --topic Kits --price 5 --quantity 0", "change 3 --parts B"]);
+    undo(&desk).expect(1).says("the rest is taken back").says("a fee and a part");
+    assert_eq!(items(&desk.store)[0], AS_BEFORE[0]);
+}
+
+#[test]
+fn an_item_whose_first_price_is_taken_back_needs_a_price_again() {
+    let desk = shop_and("SKU,Price\nN,4\n");
+    import(&desk.store, "SKU,Name,Price,Stock\nN,New,,5\nO,Other,3,1\n", "").expect(0);
+    desk.script(&command("import items --existing prices")).expect(0);
+    undo(&desk).expect(0);
+    run(&desk.store, "change 3 --on-sale yes").expect(1).says("--price");
+}
+
+#[test]
+fn a_file_that_turns_a_fee_into_tracked_goods_names_the_first_step() {
+    let desk = shop_and("SKU,Name,Price,Charge,tracked,Stock\nB,Pot,20,no,yes,7\n");
+    run_all(&desk, &["change 2 --fee yes"]);
+    let import = command("import items --existing update --column fee=Charge --stock set --changed-items overwrite");
+    desk.script(&import).expect(1).says("turn the item's fee off first");
+    run_all(&desk, &["change 2 --fee no"]);
+    desk.script(&import).expect(0);
+    assert_eq!(items(&desk.store)[1], "Pot 2000 7");
+}
