@@ -9,8 +9,8 @@ use crate::search::{Among, Described, Lookup};
 
 impl View {
     /// The numbers that `keys` find. `with_kits` adds the kits that contain one of those, and the parts of those that
-    /// are kits.
-    pub(super) fn with_keys(&self, keys: &[ItemKey], with_kits: bool) -> BTreeSet<ItemNumber> {
+    /// are kits. Only an item that `on_sale` shows leads to others, because a hidden item's parts and keys are secret.
+    pub(super) fn with_keys(&self, keys: &[ItemKey], with_kits: bool, on_sale: SaleFilter) -> BTreeSet<ItemNumber> {
         let profiles = &self.profiles;
         let find = |key: &ItemKey| match key {
             ItemKey::Number(number) => vec![*number],
@@ -22,6 +22,7 @@ impl View {
         };
         let mut numbers: BTreeSet<_> = keys.iter().flat_map(find).collect();
         if with_kits {
+            numbers.retain(|number| self.is_among(*number, Among { topic: None, on_sale }));
             for number in numbers.clone() {
                 numbers.extend(profiles.kits_with(number));
                 numbers.extend(self.parts(number).iter().map(|part| part.item_number));

@@ -139,7 +139,7 @@ impl View {
         let of_products: Option<BTreeSet<_>> =
             query.products.as_ref().map(|products| products.iter().flat_map(variants_of).collect());
         let of_barcode = query.barcode.as_ref().map(|code| BTreeSet::from_iter(self.with_code(code, Among::of(query))));
-        let of_keys = query.lookup.as_ref().map(|keys| self.with_keys(keys, query.with_kits));
+        let of_keys = query.lookup.as_ref().map(|keys| self.with_keys(keys, query.with_kits, query.on_sale));
         let sets = [numbers, of_skus, of_products, of_barcode, of_keys].into_iter().flatten();
         if let Some(numbers) = sets.reduce(|one, other| &one & &other) {
             return Some(Box::new(numbers.into_iter().filter(move |number| *number > after)));
