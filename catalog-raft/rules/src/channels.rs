@@ -170,6 +170,13 @@ fn is_repeat(context: &Context<'_>, report: &ChannelReport, extras: &OrderExtras
         && (report.currency.is_none() || report.currency == extras.currency_era.and_then(|era| code_of(shop, era)))
 }
 
+/// Whether the shop has changed its currency since the sale. The report must then name its currency, because the change
+/// may have been a real one, or the correction of a wrong setting.
+fn predates_currency(context: &Context<'_>, report: &ChannelReport) -> bool {
+    let times = report.sold_at_ms.zip(context.selling.shop.currency_changes_ms.last());
+    context.has(Feature::DatedSales) && times.is_some_and(|(sold_at_ms, changed_ms)| sold_at_ms < *changed_ms)
+}
+
 /// Builds the order's state for the reported version. The stock sources are still those of the previous version. Adds
 /// the report's currency to `shop` if the currency is new.
 fn next_version(
@@ -188,6 +195,9 @@ fn next_version(
         }
         (_, Some(era)) => era,
         (Some(code), None) => era_for(shop, code).ok_or(Outcome::TooLarge)?,
+        (None, None) if before.currency_era.is_none() && predates_currency(context, report) => {
+            return Err(other_currency);
+        }
         (None, None) => present_era(shop),
     };
     // A cancellation takes back what earlier versions have sold, so the amounts in the cancellation are not validated.

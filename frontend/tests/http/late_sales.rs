@@ -63,7 +63,28 @@ async fn a_late_sale_of_a_kit_with_postage_moves_its_parts_and_its_money() {
         GET /v1/sales?period=2025&kits=whole
             => 200 {"total": {"net": {"units": 2, "amount": 1300}, "late": {"amount": 1300}}}
         GET /v1/sales?period=2026&kits=whole => 200 {"total": {"net": {"units": 0, "amount": 0}}}
-        GET /v1/stock?day=2025-12-31&after=9&limit=1 => 200 {"rows": [{"item_number": 10, "on_shelf": 14}]}
+        GET /v1/stock?day=2025-12-31&after=9 => 200 {"rows": [{"item_number": 10, "on_shelf": 14}]}
         "#;
     play_at(&shop, "2026-01-02T09:00:00Z", report).await;
+}
+
+#[tokio::test]
+async fn a_sale_from_before_a_change_of_currency_must_name_its_currency() {
+    let shop = Described::open("").await;
+    let stocking = r#"
+        PATCH /v1/shop {"currency": "EUR"} => 200
+        POST /v1/items:batch {"items": [{"item_number": 10, "sku": "CAN", "title": "Can", "cost": 100, "quantity": 20}]}
+            => 200
+        "#;
+    play_at(&shop, "2025-12-01T09:00:00Z", stocking).await;
+    play_at(&shop, "2026-01-01T09:00:00Z", r#"PATCH /v1/shop {"currency": "JPY", "keep_prices": true} => 200"#).await;
+    let reports = r#"
+        PUT /v1/channels/fair/orders/1 {"version": 1, "sold_at": "2025-12-30T15:00:00Z",
+            "lines": [{"sku": "CAN", "quantity": 1, "unit_cost": 100}]} => 409 {"type": "/problems/version-conflict"}
+        PUT /v1/channels/fair/orders/1 {"version": 1, "sold_at": "2025-12-30T15:00:00Z", "currency": "EUR",
+            "lines": [{"sku": "CAN", "quantity": 1, "unit_cost": 100}]} => 200 {"currency": "EUR"}
+        PUT /v1/channels/fair/orders/2 {"version": 1, "sold_at": "2026-01-01T15:00:00Z",
+            "lines": [{"sku": "CAN", "quantity": 1}]} => 200 {"currency": "JPY"}
+        "#;
+    play_at(&shop, "2026-01-02T09:00:00Z", reports).await;
 }

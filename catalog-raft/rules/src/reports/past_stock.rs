@@ -126,7 +126,8 @@ fn past_shelves(view: &View, item_number: ItemNumber, now: &[ShelfChange], later
     let is_negative = |code: &LocationCode, shelf: i64| shelf < 0 && later.backdated.contains(code);
     figures.retain(|code, (shelf, committed)| *shelf > 0 || *committed > 0 || is_negative(code, *shelf));
     let untracked = later.was_untracked || !view.is_tracked(item_number);
-    if figures.is_empty() && (later.was_untracked || (untracked && !view.is_kit(item_number))) {
+    let is_goods = !view.is_kit(item_number) && !view.is_fee(item_number);
+    if figures.is_empty() && (later.was_untracked || (untracked && is_goods)) {
         figures.insert(main(), (0, 0));
     }
     let item = view.item(item_number);

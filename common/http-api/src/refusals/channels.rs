@@ -7,16 +7,16 @@ use super::{declaration::refusals, subjects::item_at};
 refusals! {
     VERSION_CONFLICT = 409 "version-conflict" {
         operations: "reportOrder",
-        meaning: "The store already has this `version` of the [channel's order](channels.md#orders-of-other-channels) with other content, or \
-            has the order in another currency.",
-        remedy: "For other content, send a higher `version`. For another currency, send the order's first currency, \
+        meaning: "The store already has this `version` of the [channel's order](channels.md) with other content, or \
+            has the order in another currency. Or the report has no `currency`, and the shop's has changed since its `sold_at`.",
+        remedy: "For other content, send a higher `version`. For another currency, send the `currency` in which the order was sold, \
             with `unit_cost` on each line.",
         (Warehouse(WarehouseFault::VersionConflict, refusal)) => [version = refusal.units]
             "the store has version {version} of this order with other content, and nothing was done: send a higher \
             version";
         (Warehouse(WarehouseFault::OtherCurrency, refusal)) => [version = refusal.units]
-            "the order is recorded in another currency, and nothing was done: send its first currency, with unit_cost \
-            on each line";
+            "the order is recorded in another currency, or was sold before the shop's currency changed, and nothing was \
+            done: send the currency in which it was sold, with unit_cost on each line";
     }
 
     ORDER_OF_CHANNEL = 409 "order-of-channel" {
