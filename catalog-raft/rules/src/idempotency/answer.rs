@@ -128,6 +128,10 @@ impl Catalogue {
     }
 
     fn remember(&mut self, changes: &mut EntryChanges, command: &Command, body: &Body, outcome: &Outcome) {
+        // A lost order may have to wait for a lost delivery, and must keep the key under which a checkout resends it.
+        if command.lost && self.selling.is_closed && !outcome.plain().took_effect() {
+            return;
+        }
         let is_permanent = permanent::applies_to(command, changes.level) && outcome.plain().took_effect();
         let outcome = match outcome {
             // Buying a hold needs no deduplication record: a retry finds the order under the hold's id.

@@ -120,3 +120,16 @@ fn a_sale_that_is_due_opens_only_after_the_reopening() {
     reopen(&mut shop);
     assert_eq!(shop.replica.catalogue.due_to_open(shop.now_ms).count(), 1, "the item has stayed on sale");
 }
+
+#[test]
+fn a_lost_order_keeps_its_key_until_the_lost_delivery_is_entered() {
+    let mut shop = Shop::new(&[10]);
+    restore(&mut shop);
+    let send = |shop: &mut Shop| shop.send_with(CommandId(900), buy(&[(1, 12)]), |command| command.lost = true);
+    assert!(!send(&mut shop).took_effect());
+    shop.ok(change(1, 5));
+    for _ in 0..2 {
+        assert!(send(&mut shop).took_effect());
+        assert_eq!(shop.stock(1), (3, 0));
+    }
+}

@@ -9,7 +9,8 @@ use crate::{failure::Failure, http::StoreRequest, key, output::note, prompt};
 const CHECKLIST: &str = "\
 The store is closed, because it was restored and has forgotten what happened after the backup. Before you reopen it:
   1. Enter the lost orders again, or their units are sold twice: resend the later payments, or use catalogctl buy --lost
-     with each order's key. Have your connectors report the orders of channels again.
+     with each order's key. Have your connectors report the orders of channels again. If an order needs a lost item or
+     delivery, add that first.
   2. Repeat later erasures, because the erased customers are back. Check the setting of erasure by age.
   3. Record later returns, refunds, cancellations and shipments (catalogctl ship --lost) again, or parcels are sent twice.
      Then count the shelves.

@@ -10,7 +10,7 @@ import { button } from "../ui/widgets.js";
 
 /** The steps of "After a restore" in docs/operator/recovery.md. */
 const CHECKLIST = [
-  ["Enter the lost orders again.", "Their units count as unsold. Have checkouts and connectors resend theirs, and enter the others under Orders."],
+  ["Enter the lost orders again.", "Their units count as unsold. Have checkouts and connectors resend theirs, and enter the others under Orders. If an order needs a lost item or delivery, add that first."],
   ["Repeat later erasures.", "The erased customers are back. Check the setting of erasure by age."],
   ["Record later returns, refunds, cancellations and shipments.", "Otherwise parcels are sent twice. Then count the shelves."],
   ["Resume the webhooks.", "First repeat any later removal, change or rotation of a secret."],
