@@ -1,6 +1,7 @@
 //! Carries out three answers that a store of level 11 cannot take: `tracked` in a count, `restock: false` in the
 //! cancellation of a shipment, and `locations` in the purchase of a hold. The write goes without the answer, and
-//! further writes then correct the stock. Delete this module together with [`TAKES_ALL_ANSWERS`].
+//! further writes then correct the stock. It also warns of a guess that the rules of that level do not note. Delete
+//! this module together with [`TAKES_ALL_ANSWERS`].
 //!
 //! Each correction has a derived key, so a retry of the request completes the corrections and repeats none.
 
@@ -13,9 +14,9 @@ use catalog_model::{
     CommandId, ItemNumber, KeyOrigin, Line, Version,
     levels::{Gate, OLDEST_LIVE_LEVEL},
     v2::{
-        Action, Allocation, CountRow, Cursor, Data, HoldPurchase, ItemPatch, JournalQuery, LocationCode, MAIN,
-        OrderDetails, Outcome, ProfilePatch, ReadScope, Sells, ShipmentChange, ShipmentRecord, StockCount, Transfer,
-        WarehouseFault, WarehouseRefusal,
+        Action, Allocation, CountRow, Cursor, Data, EntryKind, HoldPurchase, ItemPatch, ItemQuery, JournalLine,
+        JournalQuery, LocationCode, MAIN, Notes, OrderDetails, Outcome, ProfilePatch, ReadScope, SaleFilter, Sells,
+        ShipmentChange, ShipmentRecord, StockCount, Transfer, WarehouseFault, WarehouseRefusal,
     },
 };
 use futures::future::join_all;
@@ -23,7 +24,9 @@ use futures::future::join_all;
 use crate::{
     access::Server,
     backend::{Decided, NotPlaced, Placed, ReadOptions, request::Call},
+    json::StockWarning,
     key::Key,
+    notes,
     problem::Problem,
     refusals::{OUTCOME_UNKNOWN, refusal, upgrade_required},
     response::Refused,
@@ -34,6 +37,8 @@ const TAKES_ALL_ANSWERS: Gate = Gate::since(12);
 /// For how long a repeated purchase of a hold still corrects the stock. The store remembers a correction's key for
 /// longer.
 const CORRECTED_WITHIN: Duration = Duration::from_secs(12 * 60 * 60);
+/// How many of an item's latest counts are searched for a surplus.
+const COUNTS_READ: u32 = 20;
 
 /// Why a request ends before all of its writes have taken effect.
 enum Stop {
@@ -86,18 +91,44 @@ async fn count_and_track(call: &Call, mut count: StockCount, key: &Key) -> Resul
             corrections.push((format!("track/{}/{index}", key.id), start_tracking(row)));
         }
     }
+    let rows = count.rows.clone();
     let mut decided = submit(call, Action::CountStock(count), key).await;
     if let Some(Outcome::Counted { .. } | Outcome::WarehouseCounted(_)) = outcome(&decided) {
         let left = "the count was recorded, but an item is still untracked: count it again under a new key";
-        decided = correct(call, decided, corrections, left).await?;
+        let noted;
+        (decided, noted) = correct(call, decided, corrections, left).await?;
+        let mut uncounted = Vec::new();
+        for units in noted.into_iter().flat_map(|notes| notes.unfollowed) {
+            if has_uncounted_shelf(call, units.item_number, &rows).await? {
+                uncounted.push(units);
+            }
+        }
         if let Ok(placed) = &mut decided {
             // The count was answered while the item had no limit.
             let mut notes = placed.answer.outcome.take_notes();
             notes.sellable = None;
+            notes.unfollowed = uncounted;
             placed.answer.outcome.annotate(notes);
         }
     }
     Ok(decided)
+}
+
+/// Whether the item has units at a location that none of the `rows` has counted. Called after the main write.
+async fn has_uncounted_shelf(call: &Call, item_number: ItemNumber, rows: &[CountRow]) -> Result<bool, Stop> {
+    let mut query = ItemQuery::new(None, None, None, Some(1));
+    query.numbers = Some(vec![item_number]);
+    query.on_sale = SaleFilter::Any;
+    query.with_stock = true;
+    let Ok(Data::Items { items, .. }) = read(call, ReadScope::Items(query)).await else {
+        return Err(Stop::Unanswered(NotPlaced::Unknown));
+    };
+    let Some(item) = items.first() else { return Ok(false) };
+    let sku = item.profile.as_ref().and_then(|profile| profile.sku.as_ref());
+    let is_own = |row: &&CountRow| row.sku.as_ref().map_or(row.item_number == item_number, |named| Some(named) == sku);
+    let counted: Vec<_> = rows.iter().filter(is_own).map(|row| row.location.as_deref().unwrap_or(MAIN)).collect();
+    let mut shelves = item.warehouse.iter().flat_map(|warehouse| &warehouse.locations);
+    Ok(shelves.any(|there| there.on_shelf() > 0 && !counted.contains(&&*there.location)))
 }
 
 fn start_tracking(row: &CountRow) -> Action {
@@ -131,7 +162,29 @@ async fn cancel_and_remove(call: &Call, mut change: ShipmentChange, key: &Key) -
         }
     }
     let left = "the shipment was cancelled, but its units were added to the shelf: count the shelf";
-    correct(call, decided, corrections, left).await
+    Ok(correct(call, decided, corrections, left).await?.0)
+}
+
+/// Warns of each line of the cancelled shipment `id` whose item has had a count with a surplus since. Level 12 refuses
+/// such a cancellation, unless it has `restock`. A line gets no warning if the journal cannot be read.
+pub(crate) async fn counted_since(call: &Call, decided: &Decided, id: u64) -> Vec<StockWarning> {
+    let Some(Outcome::Shipped(details)) = outcome(decided) else { return Vec::new() };
+    let Some(record) = shipment(details, id).filter(|record| record.time_ms.is_some()) else { return Vec::new() };
+    let mut warnings = Vec::new();
+    for units in &record.lines {
+        let mut query = JournalQuery::new(None, COUNTS_READ, true);
+        query.item = Some(units.item_number);
+        query.kinds = vec![EntryKind::Count];
+        query.from_ms = record.time_ms;
+        let Ok(Data::Journal(page)) = read(call, ReadScope::Journal(query)).await else { continue };
+        let is_surplus = |line: &JournalLine| {
+            line.item_number == units.item_number && line.shelves.iter().any(|shelf| shelf.shelf_change > 0)
+        };
+        if page.entries.iter().flat_map(|entry| &entry.lines).any(is_surplus) {
+            warnings.push(notes::counted_since(units));
+        }
+    }
+    warnings
 }
 
 /// Whether the write at `version` has a journal entry. A failure leaves the outcome unknown.
@@ -184,7 +237,7 @@ async fn buy_and_transfer(
     if !may_transfer && !corrections.is_empty() {
         return Err(half_done(left, "only a front end can transfer them"));
     }
-    correct(call, decided, corrections, left).await
+    Ok(correct(call, decided, corrections, left).await?.0)
 }
 
 /// Refuses a location that cannot supply an order.
@@ -220,13 +273,13 @@ async fn has_stock(call: &Call, item_number: ItemNumber) -> Result<bool, Stop> {
 }
 
 /// Submits each correction under a key that is derived from its name. Returns the result of the `main` write, with a
-/// revision that includes them all. `left` says what a refusal leaves to be done.
+/// revision that includes them all, and the corrections' notes. `left` says what a refusal leaves to be done.
 async fn correct(
     call: &Call,
     mut main: Decided,
     corrections: Vec<(String, Action)>,
     left: &str,
-) -> Result<Decided, Stop> {
+) -> Result<(Decided, Vec<Notes>), Stop> {
     let writes = corrections.into_iter().map(|(name, action)| {
         let text = format!("level-11/{name}");
         let id = CommandId::from_key(&text).expect("ids, numbers and location codes are short and visible");
@@ -237,16 +290,18 @@ async fn correct(
         // In the request's own task, the write would replace the main one in the audit log.
         tokio::spawn(async move { backend.write(action, &key, by, deadline).await })
     });
+    let mut noted = Vec::new();
     for decided in join_all(writes).await {
-        let Ok(Ok(Placed { answer, .. })) = decided else { return Err(Stop::Unanswered(NotPlaced::Unknown)) };
+        let Ok(Ok(Placed { mut answer, .. })) = decided else { return Err(Stop::Unanswered(NotPlaced::Unknown)) };
         if !answer.outcome.took_effect() {
             return Err(half_done(left, refusal(answer.outcome.plain()).code));
         }
         if let Ok(placed) = &mut main {
             placed.answer.version = placed.answer.version.max(answer.version);
         }
+        noted.push(answer.outcome.take_notes());
     }
-    Ok(main)
+    Ok((main, noted))
 }
 
 /// The problem of a request that took effect in part. Every other code promises that nothing was done.

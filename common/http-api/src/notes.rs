@@ -3,7 +3,7 @@
 use axum::http::HeaderMap;
 use catalog_model::{
     Line,
-    v2::{Notes, Outcome},
+    v2::{Allocation, Notes, Outcome},
 };
 use serde_json::json;
 
@@ -125,6 +125,16 @@ fn count_needed(units @ Line { item_number, quantity }: &Line) -> json::StockWar
          that came and went while it was untracked; count it"
     );
     warning_about(units, "count-needed", detail)
+}
+
+pub(crate) fn counted_since(units: &Allocation) -> json::StockWarning {
+    let &Allocation { item_number, quantity, .. } = units;
+    let detail = format!(
+        "a count has found a surplus of item {item_number} after this shipment: if it included these {quantity}, they \
+         are on sale twice, so count the item again, and send restock next time"
+    );
+    let warning = warning_about(&Line { item_number, quantity }, "counted-since", detail);
+    json::StockWarning { location: Some(units.location.to_string()), ..warning }
 }
 
 fn warning_about(units: &Line, code: &str, detail: String) -> json::StockWarning {

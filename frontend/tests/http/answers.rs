@@ -40,7 +40,7 @@ async fn until_the_upgrade_is_finished_a_guess_has_a_warning() {
             => 200 {"returned_total": 50, "warnings": [{"code": "price-unclear"}]}
         POST /v1/orders/p/shipments => 200
         PUT /v1/items/3/stock {"on_shelf": 9} => 200
-        POST /v1/orders/p/shipments/1/cancel => 200
+        POST /v1/orders/p/shipments/1/cancel => 200 {"warnings": [{"code": "counted-since", "location": "main"}]}
         PUT /v1/items/3/stock {"on_shelf": 1, "accept_shortage": true} => 200 {"owed": 1}
         POST /v1/orders/p/returns {"lines": [{"line": "2", "quantity": 1}], "restock": false}
             => 200 {"warnings": [{"code": "loss-unclear"}]}
@@ -54,6 +54,14 @@ async fn until_the_upgrade_is_finished_a_guess_has_a_warning() {
         POST /v1/orders/p/shipments => 200
         PATCH /v1/shop {"shipments": false} => 200
         PATCH /v1/items/sku:C {"tracked": true} => 200 {"warnings": [{"code": "count-needed"}]}
+
+        PUT /v1/locations/north {} => 200
+        PATCH /v1/items/sku:C {"tracked": false} => 200
+        PUT /v1/items/sku:C/stock {"on_hand": 3, "overwrite": true, "tracked": true} => 200 {"warnings": null}
+        PATCH /v1/items/sku:C {"add_quantity": 7, "location": "north"} => 200
+        PATCH /v1/items/sku:C {"tracked": false} => 200
+        PUT /v1/items/sku:C/stock {"on_hand": 3, "overwrite": true, "tracked": true, "location": "main"}
+            => 200 {"warnings": [{"code": "count-needed"}]}
     "#;
     before_the_upgrade().await.play(&joined(script)).await;
 }

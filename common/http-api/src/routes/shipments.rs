@@ -113,8 +113,16 @@ async fn cancel(mut call: Call) -> Handled {
     let body = call.body().await?;
     let action = parse_cancellation(named(&call)?, call.content_type(), &body)?;
     let key = call.key()?;
+    let unanswered = match &action {
+        v2::Action::ChangeShipment(change) if change.restock.is_none() => Some(change.shipment),
+        _ => None,
+    };
     let decided = level_eleven::write(&call, action, &key).await?;
-    Ok(call.write_response(decided, Some(&key), order))
+    let warnings = match unanswered {
+        Some(id) => level_eleven::counted_since(&call, &decided, id).await,
+        None => Vec::new(),
+    };
+    Ok(call.write_response(decided, Some(&key), |answer| order_with(answer, warnings)))
 }
 
 /// Moves unshipped units of an order to another location: all listed units or none
