@@ -33,6 +33,7 @@ use catalog_net::{
 use catalog_rules::{LONGEST_STEP_MS, Level};
 use http_api::dev_store;
 use openraft::{
+    async_runtime::watch::WatchReceiver,
     error::{ClientWriteError, ForwardReason},
     impls::ProgressResponder,
 };
@@ -158,10 +159,16 @@ impl Proposals {
         };
         // Commit an empty entry first. A follower or a new leader may not yet have applied an upgrade of the feature
         // level, or an earlier attempt of a blocked order. A replica that has committed an entry has applied both.
-        self.commit(Vec::new(), deadline).await.map_err(|refusal| match refusal {
-            Refusal::Unknown => Refusal::Unavailable("the group's state could not be confirmed in time".to_owned()),
-            other => other,
-        })?;
+        // During an upgrade, every order of a checkout's token has a hint, and must not pay for that entry. A leader
+        // that has applied an entry of its own knows the level, and the commit of the orders confirms that it leads.
+        let refuses_none =
+            commands.iter().all(|command| command.action.min_level() <= level) && !self.blocked.has_any_of(&commands);
+        if !(refuses_none && self.has_applied_own_entry()) {
+            self.commit(Vec::new(), deadline).await.map_err(|refusal| match refusal {
+                Refusal::Unknown => Refusal::Unavailable("the group's state could not be confirmed in time".to_owned()),
+                other => other,
+            })?;
+        }
         let level = self.state.level() as u8;
         let blocked = self.blocked.remove_from(&mut commands, &self.state);
         let downgrade = Downgrade::to_level(&mut commands, level);
@@ -169,6 +176,13 @@ impl Proposals {
             if commands.is_empty() { Committed::default() } else { self.commit(commands, deadline).await? };
         let revision = self.state.applied();
         Ok((blocked.complete(downgrade.complete(answers, revision), revision), timing))
+    }
+
+    /// Whether this replica is the leader, and has applied an entry of its term, and so all earlier entries.
+    pub(super) fn has_applied_own_entry(&self) -> bool {
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        metrics.state.is_leader() && metrics.last_applied.is_some_and(|id| id.leader_id.term == metrics.current_term)
     }
 
     async fn commit(&self, mut commands: Vec<Command>, deadline: Instant) -> Result<Committed, Refusal> {

@@ -114,6 +114,14 @@ async fn each_answer_gives_the_same_stock_before_and_after_the_level_rises() {
     cluster.restart("catalog-1").await;
     answer_all(&shop, 2).await;
     wait_for_level(&cluster, &shop, EARLIER_LEVEL).await;
+    // An order whose hint is dropped takes one log entry. The leader may write an entry of its own between any two.
+    let mut revisions = Vec::new();
+    for number in 0..5 {
+        let order =
+            format!(r#"hint-{number} POST /v1/orders?lost=true {{"lines": [{{"item_number": 3, "quantity": 1}}]}}"#);
+        revisions.push(send(&shop, &order).await.expect(201).json()["revision"].as_u64().expect("a revision"));
+    }
+    assert!(revisions.windows(2).any(|pair| pair[1] == pair[0] + 1), "{revisions:?}");
 
     cluster.raise_level().await.expect("the replica is new");
     answer_all(&shop, 3).await;
