@@ -26,6 +26,7 @@ pub mod proposals;
 pub mod reads;
 pub mod rest;
 pub mod retention;
+mod rollback;
 pub mod scrubber;
 pub mod snapshots;
 pub mod symptoms;

@@ -252,6 +252,17 @@ impl TestCluster {
         .await
     }
 
+    /// Waits until the store is closed, as it is once an archiver has found a rollback.
+    pub async fn wait_closed(&self) -> anyhow::Result<()> {
+        try_eventually("the store is closed", START_TIMEOUT, || async {
+            let request = Request::get(format!("{}/v1/shop?read=linearizable", self.front()));
+            let answer = Client::without_pool().try_send(request).await?;
+            ensure!(answer.status == 200 && answer.json()["closed"] == true, "{}", answer.text());
+            Ok(())
+        })
+        .await
+    }
+
     /// Up to which revision `node` has been told that the store can be recovered.
     pub async fn archived(&self, node: &str) -> anyhow::Result<u64> {
         Ok(self.archive_status(node).await?["revision"].as_u64().unwrap_or(0))

@@ -10,12 +10,13 @@ use std::{
 
 use archive::{
     HistoryId, Segment,
-    wire::{Details, Findings, Position, REQUEST, RESPONSE, Request, Response, Ticket},
+    wire::{Details, Findings, Position, REQUEST, RESPONSE, Request, Response, Standing, Ticket},
 };
 use catalog_model::{
     Revision,
     encoding::{decode_first, encode},
     frame::Frame,
+    levels::{Gate, OLDEST_LIVE_LEVEL},
     v2::Action,
 };
 use catalog_net::{
@@ -29,7 +30,9 @@ use super::{
     archive_progress::ArchiveProgress,
     archiver_queue::{ArchiverQueue, Place},
     clocks::now_ms,
+    proposals::Proposals,
     reads::Reads,
+    rollback,
 };
 use crate::{
     disk::{
@@ -48,11 +51,24 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const READ_INDEX_TIMEOUT: Duration = Duration::from_secs(2);
 /// The maximum number of entries whose timestamps one request may ask for. No archive segment has more entries.
 const MAX_TIMES: u64 = 1 << 20;
+/// An archiver that passes this gate says when it has found a rollback.
+const DATES_ROLLBACKS: Gate = Gate::since(12);
+
+/// Decodes what follows a `Position` request.
+fn decode_report(bytes: &[u8]) -> io::Result<(Findings, Option<Ticket>, Option<Standing>)> {
+    let ((mut findings, ticket, standing, drill_differences), rest) = decode_first::<(Findings, _, _, _)>(bytes)?;
+    findings.drill_differences = drill_differences;
+    if !rest.is_empty() || DATES_ROLLBACKS.is_open_at(OLDEST_LIVE_LEVEL) {
+        findings.forked_ms = decode_first(rest)?.0;
+    }
+    Ok((findings, ticket, standing))
+}
 
 #[derive(Debug)]
 pub struct ArchiveSource {
     pub reads: Reads,
     pub log: LogStore,
+    pub proposals: Proposals,
     /// `None` if the layout has no `[archive]`.
     pub progress: Option<Arc<ArchiveProgress>>,
     pub queue: Arc<ArchiverQueue>,
@@ -71,17 +87,17 @@ impl ArchiveSource {
     ) -> io::Result<()> {
         let mut sends = Some(sends);
         let mut reported = 0;
+        let mut closed_for = None;
         let mut _place;
         loop {
             if frame.kind != REQUEST {
                 return Err(crate::network::unexpected_frame(frame.kind));
             }
             let (request, rest) = decode_first(&frame.payload)?;
-            let (mut findings, ticket, standing, drill_differences): (Findings, Option<Ticket>, _, _) = match request {
-                Request::Position { .. } => decode_first(rest)?.0,
+            let (findings, ticket, standing) = match request {
+                Request::Position { .. } => decode_report(rest)?,
                 _ => Default::default(),
             };
-            findings.drill_differences = drill_differences;
             _place = self.queue.enter(Place { from, ticket, standing });
             if let Request::Position { archived: Some((history, revision)) } = request
                 && let Some(progress) = &self.progress
@@ -92,6 +108,11 @@ impl ArchiveSource {
                 }
                 if revision < std::mem::replace(&mut reported, revision) {
                     progress.retract();
+                }
+                if let Some(forked_ms) = findings.forked_ms.filter(|forked_ms| closed_for != Some(*forked_ms))
+                    && rollback::close_store(&self.proposals, self.reads.state(), forked_ms).await
+                {
+                    closed_for = Some(forked_ms);
                 }
                 progress.report(revision, findings);
             }

@@ -133,7 +133,13 @@ pub(super) async fn start_raft(
         symptoms: Symptoms::new(failover.clone(), reads.clone()),
         membership: Arc::new(Membership::new(identity.clone(), raft.clone(), network.clone(), node.client.clone())),
         backups: Backups::new(reads.clone(), snapshots.clone(), integrity.notes()),
-        archive: ArchiveSource { reads: reads.clone(), log: log.clone(), progress, queue },
+        archive: ArchiveSource {
+            reads: reads.clone(),
+            log: log.clone(),
+            proposals: proposals.clone(),
+            progress,
+            queue,
+        },
         upgrades: Arc::new(Upgrades {
             identity: identity.clone(),
             raft: raft.clone(),

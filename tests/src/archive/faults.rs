@@ -373,6 +373,8 @@ impl Run<'_> {
         self.check().await?;
         let forked = Shop::new(self.cluster).metric(&self.cluster.leader().await, "catalog_archive_forked").await;
         ensure!(forked > 0.0, "the rollback raises no alert");
+        self.cluster.wait_closed().await?;
+        self.cluster.reopen().await;
         Ok(())
     }
 }

@@ -39,6 +39,14 @@ async fn a_rollback_of_all_disks_is_noticed_and_both_timelines_stay_recoverable(
         archive.start(&cluster).unwrap();
         cluster.wait_archive_checked().await.unwrap();
         assert_eq!(shop.metric(&cluster.leader().await, "catalog_archive_forked").await, 1.0);
+        // Each rollback closes the store once, although a new archiver reports it again.
+        cluster.wait_closed().await.unwrap();
+        shop.buy(1).await.expect(503);
+        cluster.reopen().await;
+        cluster.stop(ARCHIVER).await;
+        archive.start(&cluster).unwrap();
+        cluster.wait_archive_checked().await.unwrap();
+        buy_archived(&cluster, 1).await;
     }
     timelines.push((history(&archive, &cluster).await, cluster.wait_equal_hashes().await));
     for (id, state) in &timelines {

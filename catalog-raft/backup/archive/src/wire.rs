@@ -1,8 +1,9 @@
 //! Messages between an archiver and a replica, on a connection for backups. The archiver sends requests, and the
 //! replica responds to each. Later versions may append fields to a message.
 //!
-//! A `Position` request is followed by [`Findings`], an optional [`Ticket`], an optional [`Standing`] and
-//! [`Findings::drill_differences`]. Its response is followed by [`Details`] and the number of requested access checks.
+//! A `Position` request is followed by [`Findings`], an optional [`Ticket`], an optional [`Standing`],
+//! [`Findings::drill_differences`] and [`Findings::forked_ms`]. Its response is followed by [`Details`] and the number
+//! of requested access checks.
 
 use std::net::IpAddr;
 
@@ -119,6 +120,9 @@ pub struct Findings {
     /// is sent separately at the end of the message.
     #[serde(skip)]
     pub drill_differences: u64,
+    /// When the rollback of `is_forked` was found, which tells it from a later one. It is sent separately too.
+    #[serde(skip)]
+    pub forked_ms: Option<u64>,
 }
 
 /// The result of an archiver's last check of its own access to the archive. Standby archivers report it too.

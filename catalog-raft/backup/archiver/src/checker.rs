@@ -159,6 +159,7 @@ impl Checker<'_> {
         findings.warning =
             fork.map(|it| timeline::rolled_back(it.parent)).or(session.warning.borrow().clone()).or(unread);
         findings.is_forked = fork.is_some();
+        findings.forked_ms = fork.map(|it| it.time_ms);
         findings.drill_ms = history.last_drill_with_ms(session.archiver.recipients.keys());
         findings.has_drill_failed = history.last_drill_ms(true).is_some();
         findings.drill_differences = history.last_drill_differences();

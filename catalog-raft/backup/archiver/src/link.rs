@@ -60,8 +60,8 @@ impl Link {
     ) -> anyhow::Result<(Position, Details, u64)> {
         let (archived, findings) = report.map(|(group, revision, findings)| ((group, revision), findings)).unzip();
         let findings = findings.unwrap_or_default();
-        let request =
-            encode(&(Request::Position { archived }, &findings, ticket, standing, findings.drill_differences));
+        let appended = (findings.drill_differences, findings.forked_ms);
+        let request = encode(&(Request::Position { archived }, &findings, ticket, standing, appended));
         match self.exchange(catalog, to, &request).await? {
             (Response::Position(position), rest) => {
                 let ((details, checks), _) = decode_first(&rest)?;

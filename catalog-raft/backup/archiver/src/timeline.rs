@@ -110,8 +110,8 @@ impl<'a> Session<'a> {
         note_rollback(self.archiver, self.group, self.id).await?;
         let _ = self.is_over.set(());
         bail!(
-            "history {} has ended, because the store's disks were rolled back: see \"After a rollback\" in \
-             docs/operator/backup.md",
+            "history {} has ended, because the store's disks were rolled back: see \
+             docs/operator/runbooks.md#the-disks-were-rolled-back",
             self.id
         )
     }
@@ -188,8 +188,8 @@ pub fn replaced(history: &History, all: &[History]) -> Option<String> {
 
 pub fn rolled_back(old: HistoryId) -> String {
     format!(
-        "the store's disks were rolled back, so it lacks orders and erasures of history {old}: see \"After a rollback\" in \
-         docs/operator/backup.md"
+        "the store's disks were rolled back, so it lacks orders and erasures of history {old}: see \
+         docs/operator/runbooks.md#the-disks-were-rolled-back"
     )
 }
 

@@ -250,7 +250,7 @@ pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outco
     if shop.shipments && !context.selling.shop.shipments && context.has(Feature::AllUntrackedFollowed) {
         context.selling.shipments_since = Some(context.changes.version);
     }
-    context.selling.is_closed &= !patch.reopen;
+    context.selling.is_closed = patch.close || (context.selling.is_closed && !patch.reopen);
     context.put_shop(shop);
     Outcome::ShopChanged(context.selling.shop_as_answer())
 }

@@ -202,6 +202,8 @@ impl Choices for Run {
         match (path[0], field(path)) {
             (_, "overwrite" | "without_withdrawn" | "states_restock" | "keep_prices" | "may_presume")
             | ("Return", "shipped") => return self.below(4) > 0,
+            // A store that is mostly closed would try few orders.
+            ("ChangeShop", "close") => return self.below(20) == 0,
             ("CountStock", "tracked") => return self.store.level >= Level::Twelve && self.below(4) == 0,
             ("CountStock", "without_committed") if self.store.level >= Level::Twelve => return self.below(4) > 0,
             _ => {}

@@ -95,7 +95,7 @@ pub struct ShopChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = false)]
     pub keep_prices: Option<bool>,
-    /// False reopens a store that is closed after a restore. True gets 422, because only a restore closes a store.
+    /// False reopens a store that is closed after a restore. True gets 422, because only a loss of data closes a store.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub closed: Option<bool>,
 }

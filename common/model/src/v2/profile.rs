@@ -228,5 +228,8 @@ record! {
         keep_prices: bool = (tag 7, level 12),
         /// Reopens a store that is [closed](Shop::closed). It changes nothing in an open store.
         reopen: bool = (tag 8, level 12),
+        /// Closes the store, as a restore does. The leader sends it when the archive shows that all disks were rolled
+        /// back.
+        close: bool = (tag 9, level 12),
     }
 }

@@ -389,6 +389,7 @@ fn answers_keep_their_bytes_and_only_confirmations_can_go_to_level_11() {
         (Action::ChangeItem(ItemPatch { may_presume: true, ..ItemPatch::new(7) }), "0107010f0101"),
         (Action::ChangeShop(ShopPatch { keep_prices: true, ..ShopPatch::new() }), "0d01070101"),
         (Action::ChangeShop(ShopPatch { reopen: true, ..ShopPatch::new() }), "0d01080101"),
+        (Action::ChangeShop(ShopPatch { close: true, ..ShopPatch::new() }), "0d01090101"),
         (change(Some(true)), "1709030104020101"),
     ];
     for (mut action, bytes) in confirmations {
