@@ -112,6 +112,8 @@ async fn each_route_needs_its_right_on_every_port() {
     }
     for node in PORTS {
         assert_eq!(status(http.get(cluster.url(node) + "/metrics")).await, 200, "this machine needs no token");
+        let proxied = http.get(cluster.url(node) + "/metrics").version(reqwest::Version::HTTP_10);
+        assert_eq!(status(proxied).await, 401, "nginx adds no header by default, but speaks HTTP/1.0");
         let plain = http
             .get(cluster.url(node).replace("https", "http") + "/buy/1")
             .bearer_auth(cluster.token.as_ref().unwrap());

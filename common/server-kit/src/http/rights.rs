@@ -10,7 +10,7 @@ use http_api::{
     refusals::{NOT_PERMITTED, RATE_EXCEEDED, Refusal, TOKEN_NEEDED, UNAVAILABLE},
     routes::Access,
 };
-use hyper::{HeaderMap, Request, header::AUTHORIZATION};
+use hyper::{HeaderMap, Request, Version, header::AUTHORIZATION};
 use tokio::time::Instant;
 
 use crate::security::{
@@ -105,7 +105,10 @@ impl Credential {
             }
         }
         let path = request.uri().path();
-        let is_proxied = || PROXIED.iter().any(|name| request.headers().contains_key(*name));
+        // By default, nginx adds none of those headers, but it passes requests on as HTTP/1.0.
+        let is_proxied = || {
+            request.version() == Version::HTTP_10 || PROXIED.iter().any(|name| request.headers().contains_key(*name))
+        };
         let has = |right| self.may(right) || tokens.anyone_may(right);
         let right = match access {
             Access::Public if path == ACCESS_PATH && matches!(self, Self::UnknownToken) => {
