@@ -31,6 +31,32 @@ pub fn hide_from_git(folder: &Path) -> io::Result<()> {
 
 /// Takes all rights on the file or folder `path` from its group and from other users.
 pub fn restrict_to_owner(path: &Path) -> io::Result<()> {
-    let mode = fs::metadata(path)?.permissions().mode();
-    if mode & 0o077 == 0 { Ok(()) } else { fs::set_permissions(path, Permissions::from_mode(mode & !0o077)) }
+    let found = fs::metadata(path)?;
+    let mode = found.permissions().mode();
+    // A log may be a link to a device, such as /dev/null, whose permissions must stay.
+    if mode & 0o077 != 0 && (found.is_file() || found.is_dir()) {
+        fs::set_permissions(path, Permissions::from_mode(mode & !0o077))?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::{fs::symlink, net::UnixListener};
+
+    use super::*;
+
+    #[test]
+    fn a_link_to_something_that_is_no_file_keeps_its_permissions() {
+        let folder = tempfile::tempdir().unwrap();
+        let [file, socket, link] = ["file", "socket", "link"].map(|name| folder.path().join(name));
+        fs::write(&file, "").unwrap();
+        let _listener = UnixListener::bind(&socket).unwrap();
+        symlink(&socket, &link).unwrap();
+        for (path, expected) in [(file, 0o600), (link, 0o666)] {
+            fs::set_permissions(&path, Permissions::from_mode(0o666)).unwrap();
+            restrict_to_owner(&path).unwrap();
+            assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, expected);
+        }
+    }
 }

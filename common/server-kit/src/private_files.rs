@@ -1,12 +1,8 @@
 //! Keeps a server's files private to its user, because its data and logs have customers' names and addresses.
 
-use std::{
-    fs::{self, Permissions},
-    io,
-    os::unix::fs::PermissionsExt,
-    path::Path,
-};
+use std::{fs, path::Path};
 
+use cluster_layout::folder::restrict_to_owner;
 use rustix::{fs::Mode, process::umask};
 
 /// The permissions of a file's group and of all other users.
@@ -26,19 +22,9 @@ pub(crate) fn close_existing_files(run_dir: &Path, node: &str) {
     };
     let entries = fs::read_dir(run_dir).into_iter().flatten().flatten();
     for path in entries.filter(|entry| entry.file_name().to_str().is_some_and(is_own)).map(|entry| entry.path()) {
-        if let Err(error) = close(&path) {
+        if let Err(error) = restrict_to_owner(&path) {
             let path = path.display();
             tracing::warn!("other users may read {path}, which cannot be made private: {error}; run chmod go= {path}");
         }
     }
-}
-
-fn close(path: &Path) -> io::Result<()> {
-    let found = fs::metadata(path)?;
-    let mode = found.permissions().mode();
-    // A log may be a link to a device, such as /dev/null, whose permissions must stay.
-    if mode & OTHERS != 0 && (found.is_file() || found.is_dir()) {
-        fs::set_permissions(path, Permissions::from_mode(mode & !OTHERS))?;
-    }
-    Ok(())
 }
