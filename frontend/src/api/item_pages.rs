@@ -12,7 +12,7 @@ use http_api::{
     backend::{Backend, Origin, ReadOptions},
     journal::read_page,
     json::Item,
-    refusals::{UNAVAILABLE, upgrade_required},
+    refusals::UNAVAILABLE,
     response::Refused,
 };
 
@@ -67,9 +67,6 @@ pub fn pages(
                 return Err(Refused::new(&UNAVAILABLE, "the store was restored meanwhile: try again"));
             }
             let Data::Items { items, more } = read.data else { return Err(Refused::unexpected_data()) };
-            if items.iter().any(|item| item.stock.is_none()) {
-                return Err(upgrade_required().into());
-            }
             query.after = items.last().map(|last| last.item.item_number);
             let rows = items.len();
             let work = Box::new(move || render(items.iter().map(Into::into).collect()).into());

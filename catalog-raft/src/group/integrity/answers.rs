@@ -2,7 +2,10 @@
 
 use std::io;
 
-use catalog_model::encoding::{decode_first, encode, encode_onto};
+use catalog_model::{
+    encoding::{decode_first, encode, encode_onto},
+    levels::{Gate, OLDEST_LIVE_LEVEL},
+};
 use catalog_net::frame::ReplicaProgram;
 use cluster_layout::hint::{self, TOOL};
 use openraft::async_runtime::watch::WatchReceiver;
@@ -18,6 +21,9 @@ use crate::{
     raft::Peer,
     state::Raft,
 };
+
+/// A replica that passes this gate ends its report with the names of its clients of the previous release.
+const REPORTS_OLD_CLIENTS: Gate = Gate::since(12);
 
 /// A replica that reports a different address is refused after this many consecutive failures to reach it at the
 /// address in the group's membership.
@@ -44,14 +50,10 @@ impl IntegrityMonitor {
     /// replica's time.
     pub async fn answer(&self, raft: &Raft, program: Option<&ReplicaProgram>, payload: &[u8]) -> io::Result<Vec<u8>> {
         let (report, rest): (ReplicaReport, _) = decode_first(payload)?;
-        let mut old_clients = Vec::new();
-        if !rest.is_empty() {
-            let (notes, rest) = decode_first::<Notes>(rest)?;
-            self.notes.add(notes);
-            if !rest.is_empty() {
-                old_clients = decode_first::<Vec<String>>(rest)?.0;
-            }
-        }
+        let (notes, rest) = decode_first::<Notes>(rest)?;
+        self.notes.add(notes);
+        let is_of_previous_release = rest.is_empty() && !REPORTS_OLD_CLIENTS.is_open_at(OLDEST_LIVE_LEVEL);
+        let old_clients = if is_of_previous_release { Vec::new() } else { decode_first::<Vec<String>>(rest)?.0 };
         let membership = raft.metrics().borrow_watched().membership_config.membership().clone();
         let name = name_of(&membership, report.id);
         let known = lock(&self.known).get(&report.id).copied();

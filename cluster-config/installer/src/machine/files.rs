@@ -108,7 +108,7 @@ fn mode(name: &Path) -> Permissions {
 
 /// Whether `bytes` is the example layout that the tarball or the Debian package installs.
 pub fn is_example(bytes: &[u8]) -> bool {
-    ["3", "4"].into_iter().flat_map(Layout::text).any(|(text, _)| text.as_bytes() == bytes)
+    Layout::text("4").is_ok_and(|(text, _)| text.as_bytes() == bytes)
 }
 
 #[cfg(test)]

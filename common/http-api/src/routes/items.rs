@@ -22,7 +22,7 @@ use crate::{
     off_sale::{self, OffSale, conceal, marked},
     openapi::parameters::*,
     problem::Problem,
-    refusals::{import_refusal, item_refusal, refusal, upgrade_required},
+    refusals::{import_refusal, item_refusal, refusal},
     response::{self, Handled, Refused},
 };
 
@@ -66,9 +66,6 @@ async fn list(call: Call) -> Handled {
     let Read { data: Data::Items { items, more }, origin } = call.read(scope).await? else {
         return Err(Refused::unexpected_data());
     };
-    if with_stock && items.iter().any(|item| item.stock.is_none()) {
-        return Err(upgrade_required().into());
-    }
     call.page_response(origin, items.len(), move |revision| items::page(&items, &query, more, revision)).await
 }
 

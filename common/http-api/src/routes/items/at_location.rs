@@ -7,7 +7,7 @@ use crate::{
     items,
     locations::parse_code,
     problem::bad_request,
-    refusals::{no_such_location, upgrade_required},
+    refusals::no_such_location,
     response::{Handled, Refused},
     routes::warehouse::read_locations,
 };
@@ -33,9 +33,6 @@ pub(super) async fn list(call: &Call, mut query: ItemQuery, code: &str) -> Handl
     let Read { data: Data::Items { items, more }, origin } = call.read(ReadScope::Items(query.clone())).await? else {
         return Err(Refused::unexpected_data());
     };
-    if items.iter().any(|item| item.stock.is_none()) {
-        return Err(upgrade_required().into());
-    }
     let narrowed = move |mut details: ItemDetails| {
         if let (Some(stock), Some(warehouse)) = (&mut details.stock, &mut details.warehouse)
             && !warehouse.locations.is_empty()
