@@ -1,5 +1,5 @@
-//! The text of `/metrics`: counters, and what Raft, the state and the disk report when it is requested. docs/operator/metrics.md
-//! explains each metric.
+//! The text of `/metrics`: counters, and what Raft, the state and the disk report when it is requested.
+//! docs/operator/metrics.md explains each metric.
 
 use std::{
     sync::{Arc, atomic::Ordering::Relaxed},

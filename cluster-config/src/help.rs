@@ -17,7 +17,7 @@ const PRODUCTION: Group = Group {
         ("init 10.1.0.21 --no-archive --out staging", "A staging store on one machine, in the folder staging"),
         ("apply --dry-run", "Check all machines, and show what would change"),
         ("apply", "Install a changed setting, token or certificate"),
-        ("apply --package catalog-store_1.5.0-1_amd64.deb", "Install the store, or upgrade one machine at a time"),
+        ("apply --package catalog-store_2.0.0-1_amd64.deb", "Install the store, or upgrade one machine at a time"),
         ("apply --replace 10.1.0.12=10.1.0.14 --package catalog-store_*.deb", "Replace a lost machine"),
         ("apply --restore s3://shop-backups/shop --package catalog-store_*.deb", "Recover after losing all machines"),
         ("apply --restore shop.backup --set-aside", "Restore a backup, and keep the present data in a subfolder"),

@@ -56,7 +56,8 @@ static CLOSING: LazyLock<String> = LazyLock::new(|| {
     }
     text += "\nRetries: a request is repeated after a lost connection, 429 or 503, until --timeout. A write is always repeated with\n\
              the same key, so it takes effect once. If a command exits with 4, run it again with --key, as its message says, until\n\
-             it exits with 0 or 1. The store remembers the keys of orders forever, and other keys for at least 24 hours.";
+             it exits with 0 or 1. The store remembers the keys of orders, refunds and changes of stock forever, and other\n\
+             keys for at least 24 hours.";
     text
 });
 

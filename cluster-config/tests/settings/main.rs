@@ -1,5 +1,5 @@
-//! Compares docs/operator/configuration.md and the comments of the included layouts with the parsers. It is in this package because
-//! that has both the parser of layouts and that of tokens.
+//! Compares docs/operator/configuration.md and the comments of the included layouts with the parsers. It is in this
+//! package because that has both the parser of layouts and that of tokens.
 
 mod page;
 mod parsers;

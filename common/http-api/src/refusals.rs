@@ -1,7 +1,8 @@
 //! Every refusal of the HTTP interface, each declared once in the file of its topic.
 //!
-//! The response, the OpenAPI description, the tables of `docs/developer/errors.md`, the labels of metrics and the advice of
-//! catalogctl are all derived from the declaration. `docs/contributor/extending.md` has the steps for a new refusal.
+//! The response, the OpenAPI description, the tables of `docs/developer/errors.md`, the labels of metrics and the
+//! advice of catalogctl are all derived from the declaration. `docs/contributor/extending.md` has the steps for a new
+//! refusal.
 
 mod access;
 mod baskets;

@@ -3,7 +3,7 @@
 //!
 //! A slow response does not prove low bandwidth: distance and slow disks delay small batches as much as large ones. So
 //! batches also grow as long as they take little more time than the smallest batch. The web page has the same rule in
-//! `admin/batch-size.js`.
+//! `admin/import/batch-size.js`.
 
 use std::time::Duration;
 

@@ -61,7 +61,8 @@ fn keep(items: &mut BTreeMap<Item, Value>, item: Value) {
 }
 
 impl State {
-    /// Follows "Write a receiver" in `docs/developer/webhooks.md`: a former leader's event can arrive after a newer one.
+    /// Follows "Write a receiver" in `docs/developer/webhooks.md`: a former leader's event can arrive after a newer
+    /// one.
     fn keep_pushed(&mut self, item: Value) {
         let number = item["item_number"].as_u64().expect("an item has a number");
         let kept = self.seen.pushed_items.get(&number).and_then(|kept| kept["revision"].as_u64());

@@ -1,5 +1,5 @@
-//! `/metrics` of each server: a valid format, exactly the metrics that docs/operator/metrics.md describes, and counters that
-//! move with the work.
+//! `/metrics` of each server: a valid format, exactly the metrics that docs/operator/metrics.md describes, and counters
+//! that move with the work.
 
 use std::collections::BTreeMap;
 

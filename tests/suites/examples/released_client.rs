@@ -1,5 +1,6 @@
-//! A program that uses catalog-client and order-client as `docs/developer/other-languages.md` shows them. `.ci/build/released`
-//! compiles it with the previous release's crates, and `make test` with today's. Both must print the same.
+//! A program that uses catalog-client and order-client as `docs/developer/other-languages.md` shows them.
+//! `.ci/build/released` compiles it with the previous release's crates, and `make test` with today's. Both must print
+//! the same.
 //!
 //! `released_client CLUSTER ORDER_ADDRESS PEER_ADDRESS...` needs a new store with 100 units of item 1.
 

@@ -1,5 +1,5 @@
-//! Random histories for the shops of `docs/developer/checkout.md`: in the end each payment has its goods or its refund, or
-//! is reported.
+//! Random histories for the shops of `docs/developer/checkout.md`: in the end each payment has its goods or its refund,
+//! or is reported.
 //!
 //! The seed fixes what each customer does and which requests fail, but not how customers interleave. `CHECKOUT_SEED`
 //! sets it.

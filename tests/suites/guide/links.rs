@@ -1,5 +1,7 @@
 //! Links between the repository's pages lead to existing files and headings.
 
+use std::process::Command;
+
 use crate::{file, pages_in, read};
 
 const OTHER_PAGES: [&str; 6] =
@@ -48,6 +50,22 @@ fn all_links_have_a_target() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     let first = links(&read("README.md")).len();
     assert!(first > 10, "only {first} links were found in the README");
+}
+
+/// Error messages, help texts, alerts and systemd units name pages by their path in the clone or in the package.
+#[test]
+fn the_pages_that_programs_and_alerts_name_exist() {
+    let found = Command::new("grep")
+        .args(["-rIoE", "--exclude-dir=tests", "(docs|doc/catalog-store)/[a-z/-]+\\.md(#[a-z0-9-]+)?"])
+        .args(["catalog-raft", "cluster-config", "common", "deploy", "frontend", "order", "Makefile"])
+        .current_dir(file(""))
+        .output()
+        .expect("grep runs");
+    let found = String::from_utf8(found.stdout).expect("text").replace(":doc/catalog-store/", ":docs/");
+    let names: Vec<_> = found.lines().filter_map(|line| line.split_once(':')).collect();
+    assert!(names.len() > 100, "only {} names were found", names.len());
+    let is_broken = |(_, target): &&(&str, &str)| broken("README.md", target).is_some();
+    assert_eq!(Vec::from_iter(names.iter().filter(is_broken)), Vec::<&(&str, &str)>::new());
 }
 
 #[test]

@@ -3,8 +3,8 @@
 //!
 //! The guides to upgrades, backups and lost disks are followed on one machine, with orders before and after.
 //!
-//! The two shops of `docs/developer/checkout.md` run too, with a payment provider that fails, loses responses, and calls
-//! several times.
+//! The two shops of `docs/developer/checkout.md` run too, with a payment provider that fails, loses responses, and
+//! calls several times.
 //!
 //! Without curl, `python3` or Node.js their tests are skipped with a message. The links of all pages are tested anyway.
 

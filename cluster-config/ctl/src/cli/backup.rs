@@ -14,7 +14,7 @@ owner can read it. An existing file is replaced only if it is a backup or empty.
 If a new store was started or a backup was restored since the last backup, the command warns. It never removes or replaces the last \
 backup from before that event, because that may be the only copy of the earlier data.
 
-See \"Backup and restore\", docs/operator/backup.md in the manual.";
+See \"Make a backup\", docs/operator/backup.md in the manual.";
 
 /// Arguments of `backup`.
 #[derive(Debug, Args)]

@@ -35,7 +35,7 @@ async fn orders(call: Call) -> Handled {
 /// Exports a sales report as a CSV file
 ///
 /// The file is that of `catalogctl sales -o csv`. Without `currency`, it has the rows of each currency in turn.
-/// If the store fails during the download, or new sales change a report of more than 1,000 items, the connection is
+/// If the store fails during the download, or new sales change a report of more than 50,000 items, the connection is
 /// closed before the file is complete.
 #[utoipa::path(
     get, path = "/v1/sales:export", operation_id = "exportSales", tag = "reports",

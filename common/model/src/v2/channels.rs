@@ -94,8 +94,8 @@ record! {
         /// Units from a different sale that were returned to the shelf and refunded, as in an exchange. A line with
         /// these units has no other units.
         taken_back: u64 = (tag 11, level 10),
-        /// True if the channel explicitly reported `shipped` as 0. Only then does 0 revoke an earlier figure. A sender
-        /// may clear this flag for a store below feature level 10.
+        /// True if the channel explicitly reported `shipped` as 0. Only then does 0 revoke an earlier figure.
+        /// Fingerprints leave it out.
         none_shipped: bool = (tag 12, level 10),
     }
 }

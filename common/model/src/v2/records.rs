@@ -169,8 +169,7 @@ record! {
         /// A discount on the whole order. An order with a discount gets a basket.
         discount: Option<u64> = (tag 9, level 10),
         /// The index of each line in the shop's original request. The list is empty, or has one entry for each of
-        /// `lines` followed by `sku_lines`. It only sets the order of a basket's lines, so a sender may clear it for a
-        /// store below feature level 10.
+        /// `lines` followed by `sku_lines`. It only sets the order of a basket's lines, so fingerprints leave it out.
         positions: Vec<u8> = (tag 10, level 10),
     }
 }

@@ -38,7 +38,7 @@ import { button, toast } from "../ui/widgets.js";
 
 const STORAGE_KEY = "admin-writes";
 /**
- * How long a write may be retried. The store keeps idempotency keys for 24 hours, so a later retry could apply twice.
+ * How long a write may be retried. The store may forget a key after 24 hours, so a later retry could apply twice.
  */
 export const RETRY_WITHIN_MS = 23 * 3_600_000;
 /** For how many seconds a write is retried, before the user is told that it is not confirmed. */

@@ -98,7 +98,7 @@ impl Outcome {
             Self::HoldsReleased(_) => Stored::Released,
             Self::BasketRefused(_) | Self::Blocked(_) | Self::Closed(_) | Self::NotOwner(_) => Stored::Invalid,
             Self::Annotated(annotated) => annotated.outcome.into_stored(form),
-            // No action that has a stored encoding can produce these outcomes.
+            // The stored encoding has no variant for these outcomes.
             Self::UpgradeRequired { .. }
             | Self::Counted { .. }
             | Self::BelowHeld { .. }

@@ -36,7 +36,7 @@ pub async fn puts(
 
 /// Each put raises it by one.
 async fn revision(address: &str) -> anyhow::Result<u64> {
-    let status = status(&tests::Client::without_pool(), address).await?;
+    let status = status(&::tests::Client::without_pool(), address).await?;
     Ok(status["header"]["revision"].as_str().context("etcd's status has no revision")?.parse()?)
 }
 
