@@ -62,6 +62,7 @@ fn the_audit_log_has_every_field_of_a_change() {
         // The store sets these.
         "Open.seed",
         "Open.if_due",
+        "ChangeShop.close",
         "is_from_now",
         "ReportWebhook",
         "EraseAged",
@@ -206,11 +207,12 @@ async fn an_import_of_an_export_adds_and_updates_every_field_of_a_profile() {
     // A kit can have neither stock nor tracking of its own, so the tests of item files make its round trip.
     assert_eq!(unset, ["    parts: [],"], "set the others in the example of addItem");
 
+    // The other stores' items are not those that were exported.
+    const PREVIEW: &str = "/v1/items:preview?existing=update&changed_items=overwrite";
     let file = source.get("/v1/items:export").await.body;
     for existing in [1, number] {
         let store = TestFrontend::open_with("", vec![book(existing, "x", 1)]).await;
-        let preview =
-            store.send(store.request(Method::POST, "/v1/items:preview?existing=update").body(file.clone())).await;
+        let preview = store.send(store.request(Method::POST, PREVIEW).body(file.clone())).await;
         for request in value(&preview.body)["requests"].as_array().unwrap_or_else(|| panic!("{preview:?}")) {
             let [method, path] = ["method", "path"].map(|name| request[name].as_str().unwrap());
             assert_eq!(store.json(method.parse().unwrap(), path, &request["body"].to_string()).await.status, 200);

@@ -100,7 +100,7 @@ async fn an_export_with_main_closed_imports_as_its_goods_alone() {
     }
     let export = run(cluster, "export").await.expect(0).out;
     assert!(
-        export.contains(",promised,owed\n") && export.contains(",12,0\n") && export.ends_with(",0,2\n"),
+        export.contains(",promised,owed,exported_state\n") && export.contains(",12,0,s") && export.contains(",0,2,s"),
         "{export}"
     );
     let before = [figures(cluster, "1").await, figures(cluster, "2").await];
@@ -109,7 +109,8 @@ async fn an_export_with_main_closed_imports_as_its_goods_alone() {
         .expect(0);
     assert_eq!([figures(cluster, "1").await, figures(cluster, "2").await], before);
     let served = Shop::new(cluster).get("/v1/items:export").await.text();
-    assert!(served.contains(",promised,owed,unsold:") && served.ends_with(",0,2,,,true,false\n"), "{served}");
+    let has_debt = served.contains(",0,2,s") && served.ends_with(",,,true,false\n");
+    assert!(served.contains(",promised,owed,exported_state,unsold:") && has_debt, "{served}");
     let preview = Request::new(Method::POST, copy.front() + "/v1/items:preview").body(served);
     let preview: Value = Client::new().send(preview).await.expect(200).json();
     assert_eq!(preview["requests"][1]["path"], "/v1/locations/main", "{preview}");

@@ -14,7 +14,7 @@ fn items(cost: u64, quantity: u64) -> String {
 }
 
 async fn export(cluster: &TestCluster) -> String {
-    run(cluster, "export").await.expect(0).out
+    run(cluster, "export --raw").await.expect(0).out
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

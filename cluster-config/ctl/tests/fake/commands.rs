@@ -96,7 +96,10 @@ fn an_export_replaces_the_file_only_when_it_is_complete() {
     ctl(&store, &["export", file]).expect(0);
     let text = std::fs::read_to_string(&path).expect("a file");
     assert_eq!(text.lines().count(), 2501);
-    assert!(text.starts_with("item_number,title,topic,cost,quantity\n1,Title 1,t,5,100\n"), "{text:.100}");
+    assert!(
+        text.starts_with("item_number,title,topic,cost,quantity,exported_state\n1,Title 1,t,5,100,s"),
+        "{text:.100}"
+    );
     assert_eq!(ctl(&store, &["export"]).expect(0).says("2500 items").out, text);
     store.reply_with([crate::fake_store::Reply::Serve, crate::fake_store::Reply::Refuse(400, "bad-request", None)]);
     ctl(&store, &["export", file]).expect(1);

@@ -15,7 +15,7 @@ fn an_export_under_holds_restores_all_units_and_the_limit() {
     for line in ["set-stock 1001 5 --overwrite", "limit 1001 4", "hold 1001x3 --customer ada --key ada"] {
         run(&store, line).expect(0);
     }
-    let csv = run(&store, "export").expect(0).out;
+    let csv = run(&store, "export --raw").expect(0).out;
     assert!(csv.starts_with(&format!("{HEADER}1,Title 1,t,5,100,0,\n")) && csv.ends_with(",t,5,2,3,4\n"), "{csv}");
     for line in ["release ada", "limit 1001 none", "limit 1 9"] {
         run(&store, line).expect(0);
@@ -69,7 +69,7 @@ fn an_export_replaces_only_item_files_and_keeps_their_mode_and_links() {
     fs::hard_link(&file, &hard_link).expect("a link");
     store.state().sell(1, 1);
     export().expect(0);
-    assert!(link.is_symlink() && fs::read_to_string(hard_link).expect("a file").ends_with(",99\n"));
+    assert!(link.is_symlink() && fs::read_to_string(hard_link).expect("a file").contains(",t,5,99,"));
     assert_eq!(file.metadata().expect("a file").permissions().mode() & 0o777, 0o662);
 }
 
@@ -82,4 +82,13 @@ fn an_export_is_guarded_unless_a_program_asks_for_the_raw_file() {
     let copy = FakeStore::open(0);
     crate::ctl_with_input(&copy, &["import", "-"], &guarded).expect(0);
     assert_eq!(run(&copy, "export --raw").expect(0).out, raw);
+}
+
+#[test]
+fn a_plain_export_does_not_undo_a_colleagues_edit() {
+    let store = FakeStore::open(2);
+    let csv = run(&store, "export").expect(0).out;
+    run(&store, "change 2 --title Renamed").expect(0);
+    ctl_with_input(&store, &["import", "-", "--existing", "update"], &csv).expect(1).says("changed since the export");
+    run(&store, "show 2").expect(0).prints("Renamed");
 }

@@ -75,7 +75,7 @@ impl ExportColumns {
     /// Whether to write the column `exported_state`. Exports for programs omit it, so that they keep the columns that
     /// programs expect.
     fn has_state(&self, reader: For) -> bool {
-        reader == For::Spreadsheets || self.prices.is_some()
+        reader != For::Programs || self.prices.is_some()
     }
 
     fn has_guard(&self, reader: For) -> bool {

@@ -79,11 +79,13 @@ proptest! {
 #[test]
 fn only_a_file_that_needs_the_mark_has_it() {
     let rows = |title, reader| export(&[titled(title)], reader, None).replace("item_number,title,topic,cost,", "");
-    assert_eq!(rows("Cup, -10%", For::Anyone), "quantity,currency\n1,\"Cup, -10%\",t,5,0,EUR\n");
     assert_eq!(
-        rows("Cup;=2+2;'=blue", For::Anyone),
-        "quantity,currency,formula_guard\n1,\"Cup;'=2+2;''=blue\",t,5,0,EUR,true\n"
+        rows("Cup, -10%", For::Anyone),
+        "quantity,currency,exported_state\n1,\"Cup, -10%\",t,5,0,EUR,s4168fed30f21\n"
     );
+    let guarded = rows("Cup;=2+2;'=blue", For::Anyone);
+    let start = "quantity,currency,exported_state,formula_guard\n1,\"Cup;'=2+2;''=blue\",t,5,0,EUR,s";
+    assert!(guarded.starts_with(start) && guarded.ends_with(",true\n"), "{guarded}");
     assert_eq!(rows("=Cup;=2+2", For::Programs), "quantity,currency\n1,\"=Cup;=2+2\",t,5,0,EUR\n");
 }
 

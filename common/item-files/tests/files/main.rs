@@ -269,7 +269,7 @@ fn a_guard_at_the_start_of_a_title_needs_no_mark() {
         columns.write_row(&mut file, For::Anyone, &item);
     }
     let text = String::from_utf8(file.clone()).expect("UTF-8");
-    assert!(text.starts_with("item_number,title,topic,cost,quantity\n1,\"'=1+1\",t,0,0\n"), "{text}");
+    assert!(text.starts_with("item_number,title,topic,cost,quantity,exported_state\n1,\"'=1+1\",t,0,0,s"), "{text}");
     let back = read(&file).expect("rows").0;
     assert_eq!(back.iter().map(|row| &*row.title).collect::<Vec<_>>(), titles);
 }

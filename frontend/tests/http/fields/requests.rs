@@ -158,6 +158,7 @@ async fn requests_and_commands_have_the_same_fields() {
         // The leader sets these.
         "Opening.if_due",
         "Opening.seed",
+        "ShopPatch.close",
     ];
     assert_exempt(&unused, &exempt);
 }
