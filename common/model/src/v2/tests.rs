@@ -389,7 +389,6 @@ fn answers_keep_their_bytes_and_only_confirmations_can_go_to_level_11() {
         (Action::ChangeItem(ItemPatch { may_presume: true, ..ItemPatch::new(7) }), "0107010f0101"),
         (Action::ChangeShop(ShopPatch { keep_prices: true, ..ShopPatch::new() }), "0d01070101"),
         (Action::ChangeShop(ShopPatch { reopen: true, ..ShopPatch::new() }), "0d01080101"),
-        (Action::ChangeShop(ShopPatch { close: true, ..ShopPatch::new() }), "0d01090101"),
         (change(Some(true)), "1709030104020101"),
     ];
     for (mut action, bytes) in confirmations {
@@ -403,6 +402,7 @@ fn answers_keep_their_bytes_and_only_confirmations_can_go_to_level_11() {
         (count_of(CountRow { tracked: true, ..row }), "0c010705010b010100"),
         (change(Some(false)), "1709030104020100"),
         (Action::BuyHoldWith(purchase), "1609010203010161"),
+        (Action::ChangeShop(ShopPatch { close: true, ..ShopPatch::new() }), "0d01090101"),
     ];
     for (mut action, bytes) in others {
         action.drop_answers();
