@@ -34,7 +34,7 @@ refusals! {
 
     RATE_EXCEEDED = 429 "rate-exceeded" {
         operations: "GUARDED",
-        meaning: "The token has exceeded its [rate limit](../operator/security.md#rights). This attempt did nothing.",
+        meaning: "The token has exceeded its [rate limit](../operator/security.md#add-a-token). This attempt did nothing.",
         remedy: "Retry more slowly, or use batches: a batch counts as one request.",
     }
 
