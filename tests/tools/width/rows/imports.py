@@ -118,5 +118,5 @@ ROWS = [
     Row("import-delivery", "imports a delivery of 20 rows", import_delivery),
     Row("import-plan", "shows what the prices of a fifth of the items would change", plan, is_long=True),
     Row("import-undo", "takes an import of 500 prices back", undo),
-    Row("import-undo-page", "the same for an import that the page has made", undo_in_page),
+    Row("import-undo-page", "takes back an import of 500 prices that the page has made", undo_in_page),
 ]

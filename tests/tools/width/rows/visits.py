@@ -49,5 +49,5 @@ def open_shop(shop: Shop) -> Task:
 ROWS = [
     Row("open-shop", "visits the shop for the first time, until it shows products", open_shop),
     Row("open-admin", "opens the Overview for the first time, until it has sales", partial(open_admin, is_first=True)),
-    Row("open-admin-again", "the same with the browser's cache", partial(open_admin, is_first=False)),
+    Row("open-admin-again", "opens the Overview with the browser's cache", partial(open_admin, is_first=False)),
 ]
