@@ -39,7 +39,7 @@ def block(figures: list[Figure], settings: Settings) -> str:
         counts.append(f"{far} of {len(compared)} with {latency} ms")
         for one in worst(compared):
             what = f"`{one.row}` {descriptions[one.row]}"
-            floor = f"{to_floor(one).replace('x', ' ×')} ({one.floor})"
+            floor = f"{to_floor(one).removesuffix('x')} ({one.floor})"
             lines.append(f"| {latency} ms | {what} | {one.interface} | {one.size} | {time_of(one)} | {floor} |")
     build = subprocess.check_output([settings.programs / "catalog-raft", "--version"], text=True).strip()
     return "\n".join(
